@@ -4,9 +4,11 @@ from __future__ import annotations
 import itertools
 import threading
 from datetime import datetime, timezone
-from typing import Callable, Sequence
+from functools import partial
+from typing import Any, Callable, Sequence
 
 from zeph._connection import Reply, Step
+from zeph._tasks import Task, blocking
 from zeph._wire import COMPARES, Op, Version, dumps
 from zeph.errors import of_code
 
@@ -47,6 +49,12 @@ class FakeConnection:
         other = FakeConnection()
         other.objects, other._lock, other._writes = self.objects, self._lock, self._writes
         return other
+
+    def read_task(self, *args: Any, **options: Any) -> Task[Reply]:
+        return blocking(partial(self.read, *args, **options))
+
+    def write_task(self, *args: Any) -> Task[Reply]:
+        return blocking(partial(self.write, *args))
 
     def read(self, pool: int, namespace: str, name: str, todo: Sequence[Step], *, expect: int = 0, snap: int = 0) -> Reply:
         assert not snap, "the fake has no snapshots"

@@ -8,7 +8,6 @@ import pickle
 import posixpath
 import random
 import shutil
-import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import fsspec
@@ -25,6 +24,7 @@ from tests import lab
 from zeph import _localfile
 from zeph._connection import Connection
 from zeph._fsbatch import SMALL
+from zeph._network import Network
 
 FRAME = pandas.DataFrame({"year": [2025, 2025, 2026], "city": ["Köln", "Oslo", "Lima"]})
 
@@ -355,16 +355,16 @@ def test_against_local_files(fs, tmp_path, seed):
 
 
 def test_mv_and_rm_keep_what_was_written_meanwhile(fs, pool, monkeypatch):
-    remove = zeph.Pool.remove
+    remove = zeph.Pool._remove_task
 
-    def write_and_remove(self, name, **options):
+    def write_and_remove(self, name, version):
         pool.put(name, b"new")
-        remove(self, name, **options)
+        return remove(self, name, version)
 
     for call in (lambda: fs.mv("fs/d/a", "fs/b"), lambda: fs.rm("fs/d", recursive=True)):
         pool.put("d/a", b"old")
         with monkeypatch.context() as patch, pytest.raises(zeph.Mismatch):
-            patch.setattr(zeph.Pool, "remove", write_and_remove)
+            patch.setattr(zeph.Pool, "_remove_task", write_and_remove)
             call()
         assert pool.get("d/a") == b"new"
 
@@ -458,22 +458,17 @@ def test_reads_of_small_files_overlap(fs, pool, tmp_path, monkeypatch):
     files = {f"fs/{i // 100}/{i:03}": b"%d" % i for i in range(1000)}
     with ThreadPoolExecutor(8) as threads:
         list(threads.map(pool.put, (path[3:] for path in files), files.values()))
-    read = Connection.read
+    fs.cat("fs/[01]/*")     # opens the sessions
+    send_ahead, call = Network.send_ahead, Network.call
 
-    def overlapping(call):
-        """Holds back the requests for 16 files until all of them have been started."""
-        together, waiting = threading.Barrier(16, timeout=60), {f"0/{i:03}" for i in range(10, 26)}
-
-        def held(self, pool, namespace, name, *args, **options):
-            if name in waiting:
-                waiting.remove(name)
-                together.wait()
-            return read(self, pool, namespace, name, *args, **options)
-
+    def overlapping(read):
+        """Checks that at least 16 requests are sent before the reply to any of them is used."""
+        events = []
         with monkeypatch.context() as patch:
-            patch.setattr(Connection, "read", held)
-            result = call()
-        assert not waiting
+            patch.setattr(Network, "send_ahead", lambda *args: (events.append("s"), send_ahead(*args))[1])
+            patch.setattr(Network, "call", lambda *args: (events.append("w"), call(*args))[1])
+            result = read()
+        assert 16 * "s" in "".join(events)
         return result
 
     assert overlapping(lambda: fs.cat("fs/*/*")) == files
@@ -533,8 +528,8 @@ def requests(monkeypatch):
         monkeypatch.setattr(owner, method, lambda *args, **options: (counts.append(method), original(*args, **options))[1])
 
     count(zeph.Pool, "list")
-    count(Connection, "read")
-    count(Connection, "write")
+    count(Connection, "read_task")
+    count(Connection, "write_task")
     return counts
 
 
@@ -563,7 +558,7 @@ def test_requests_for_each_file(fs, tmp_path, requests):
         requests.clear()
         call()
         assert requests.count("list") <= 2, name    # a put also surveys the pool, and looks at its destination
-        assert len(requests) <= {"put": 100 + 80, "get": 105, "rm": 105}.get(name, 5), name
+        assert len(requests) <= {"put": 100 + 30, "get": 105, "rm": 105}.get(name, 5), name
     assert (tmp_path / "down/7/deep/37").read_bytes() == b"37"
 
 
@@ -612,3 +607,28 @@ def test_get_with_room_for_one_temporary_file(fs, tmp_path, monkeypatch):
     monkeypatch.setattr(_localfile, "_temporary", scarce)
     fs.get("fs/d/", str(tmp_path), recursive=True)
     assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == {str(i): b"%d" % i for i in range(10)}
+
+
+def test_files_before_a_rejected_one_are_stored(fs, tmp_path):
+    fs.pipe("fs/file", b"")
+    sources = [str(tmp_path / str(i)) for i in range(10)]
+    for i in range(10):
+        (tmp_path / str(i)).write_bytes(b"%d" % i)
+    pytest.raises(NotADirectoryError, fs.put, sources, [*(f"fs/d/{i}" for i in range(9)), "fs/file/9"])
+    assert fs.cat("fs/d/*") == {f"fs/d/{i}": b"%d" % i for i in range(9)}
+
+
+def test_copy_of_files_that_need_several_requests(fs, pool, monkeypatch):
+    fs.pipe({f"fs/d/{name}": b"old" for name in ("a", "grown", "omap", "z")})
+    pool.set_omap("d/omap", {"key": b"value"})
+    copy = zeph.Pool._copy_task
+
+    def grow_and_copy(self, name, *args):
+        if name == "d/grown":
+            pool.put(name, b"longer than listed")
+        return copy(self, name, *args)
+
+    monkeypatch.setattr(zeph.Pool, "_copy_task", grow_and_copy)
+    fs.copy("fs/d", "fs/e", recursive=True)
+    assert fs.cat("fs/e/*") == {"fs/e/a": b"old", "fs/e/grown": b"longer than listed", "fs/e/omap": b"old", "fs/e/z": b"old"}
+    assert dict(pool.omap("e/omap")) == {"key": b"value"}

@@ -14,9 +14,10 @@ from unittest import mock
 import lab
 import late
 import zeph
-from zeph import rados
+from zeph import _tasks, rados
 from zeph._link import Peer
 from zeph._network import Network
+from zeph._put import Conditions
 from zeph._record import PIECE
 from zeph._session import Answer, Call
 
@@ -76,6 +77,14 @@ class TestLateReply(unittest.TestCase):
         with self.proxy.late(b"mine", lambda: self.rival.remove(self.name)):
             stored = succeeds(lambda: self.pool.put(self.name, b"mine", if_absent=True), zeph.Exists)
         self.assertEqual(stored, succeeds(lambda: self.pool.get(self.name), zeph.NotFound))
+
+    def test_a_write_that_was_sent_ahead(self) -> None:
+        self.pool.put(self.name, b"taken")  # also opens the session, without which nothing is sent ahead
+        task = self.pool._put_task(self.name, b"mine", Conditions(if_absent=True))
+        with self.proxy.late(b"mine", lambda: self.rival.remove(self.name)), mock.patch.object(_tasks, "PROMPT", SILENCE):
+            outcome, = _tasks.run_all([task], lambda _: True, has_effects=True)
+        self.assertIsInstance(outcome, (zeph.Info, zeph.Exists))
+        self.assertEqual(isinstance(outcome, zeph.Info), succeeds(lambda: self.pool.get(self.name), zeph.NotFound))
 
     def test_rados_exclusive_create(self) -> None:
         ioctx = self.ioctx()

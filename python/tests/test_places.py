@@ -11,6 +11,7 @@ from zeph._placement import pg_of
 from zeph._places import Places
 from zeph._request import Request
 from zeph._session import Call
+from zeph._tasks import run
 from zeph._wire import Type
 
 PGS, OSDS = 12, 3
@@ -24,7 +25,7 @@ class Moved(unittest.TestCase):
         monitors = mock.Mock(query=self.query)
         self.hints = monitors.hints = mock.Mock(poll=lambda: 0.0, confirms=lambda epoch: False)
         self.connection = Connection.__new__(Connection)
-        self.connection._places, self.connection._client = Places(monitors), mock.Mock(send=self.send)
+        self.connection._places, self.connection._client = Places(monitors), mock.Mock(send=self.send, offer=lambda *_: ())
         self.ask_all()
 
     def query(self, name: str, args: dict[str, str], deadline: float) -> Any:
@@ -50,7 +51,7 @@ class Moved(unittest.TestCase):
 
     def ask_all(self) -> None:
         for pg in range(PGS):
-            self.connection._ask_osd(Type.LIST, 1, pg, {}, request=Request(1, False, time.monotonic() + 60))
+            run(self.connection._ask_osd(Type.LIST, 1, pg, {}, request=Request(1, False, time.monotonic() + 60)))
 
     def test_several_silent_osds(self) -> None:
         self.miss = lambda moved: self.assertTrue(moved())

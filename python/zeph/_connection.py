@@ -24,6 +24,7 @@ from zeph._placement import next_span, object_hash
 from zeph._places import PG, Place, Places, removed
 from zeph._request import DEFAULT_TIMEOUT, Client, DefaultTimeout, Request
 from zeph._session import Answer, Call, Sender
+from zeph._tasks import Task, run
 from zeph._tickets import Tickets
 from zeph._wire import COMPARES, LONGEST_FRAME, TAKES_DATA, Body, Op, Type, Version
 
@@ -216,9 +217,13 @@ class Connection:
 
         snap is the id of the snapshot to read from, or 0.
         """
+        return run(self.read_task(pool, namespace, name, steps, expect=expect, snap=snap))
+
+    def read_task(self, pool: int, namespace: str, name: str, steps: Sequence[Step], *, expect: int = 0, snap: int = 0) -> Task[Reply]:
+        """Like read, as a task."""
         length = expect or sum(s.length for s in steps if s.op == Op.READ)
         verifies = bool(steps) and steps[-1].verifies
-        body, bulk = self._on_object(Type.READ, pool, namespace, name, steps, length, snap, verifies)
+        body, bulk = yield from self._on_object(Type.READ, pool, namespace, name, steps, length, snap, verifies)
         parts, at = [], 0
         for result in body.get(4) or []:
             n = result.get(2) or 0
@@ -230,11 +235,15 @@ class Connection:
 
     def write(self, pool: int, namespace: str, name: str, steps: Sequence[Step]) -> Reply:
         """Executes writes and conditions on an object, at most once."""
-        body, _ = self._on_object(Type.WRITE, pool, namespace, name, steps, 0)
+        return run(self.write_task(pool, namespace, name, steps))
+
+    def write_task(self, pool: int, namespace: str, name: str, steps: Sequence[Step]) -> Task[Reply]:
+        """Like write, as a task."""
+        body, _ = yield from self._on_object(Type.WRITE, pool, namespace, name, steps, 0)
         return Reply(_version(body.get(1)), 0, None, [])
 
     def _on_object(self, type: Type, pool: int, namespace: str, name: str, steps: Sequence[Step], expect: int,
-                   snap: int = 0, verifies: bool = False) -> tuple[Body, Any]:
+                   snap: int = 0, verifies: bool = False) -> Task[tuple[Body, Any]]:
         """Sends steps to the primary of an object's PG. Returns the reply's body and bulk."""
         body: Body = {4: name, 6: [s.body() for s in steps]}
         if namespace:
@@ -244,7 +253,7 @@ class Connection:
         if snap:
             body[8] = snap
             self._places.require(snap)
-        answer, _ = self._ask_osd(type, pool, object_hash(namespace, name), body, steps, expect)
+        answer, _ = yield from self._ask_osd(type, pool, object_hash(namespace, name), body, steps, expect)
         return answer.body, answer.bulk
 
     def new_request(self, timeout: float, changes: bool = False) -> Request:
@@ -267,11 +276,11 @@ class Connection:
     def about_watchers(self, type: Type, pool: int, namespace: str, name: str, request: Request, body: Body, bulk: bytes) -> tuple[Body, bytes]:
         """Sends a watch, a notify or a request for watchers. Returns the reply's body and bulk."""
         body = {**body, 2: namespace, 4: name}
-        answer, _ = self._ask_osd(type, pool, object_hash(namespace, name), body, request=request, bulk=bulk)
+        answer, _ = run(self._ask_osd(type, pool, object_hash(namespace, name), body, request=request, bulk=bulk))
         return answer.body, bytes(answer.bulk)
 
     def _ask_osd(self, type: Type, pool: int, hash: int, body: Body, steps: Sequence[Step] = (),
-                 expect: int = 0, request: Optional[Request] = None, bulk: bytes = b"") -> tuple[Answer, Place]:
+                 expect: int = 0, request: Optional[Request] = None, bulk: bytes = b"") -> Task[tuple[Answer, Place]]:
         """Sends a request to the primary of the PG that contains a hash, until it replies.
 
         Each send looks the PG up again, because it may have split. The result includes the place that replied.
@@ -284,14 +293,18 @@ class Connection:
         spare = _spare(type, steps)
         try:
             while True:
-                if has_steps:
-                    self._places.wait_while_paused(request)
-                place = self._places.place(pool, hash, request)
+                place = self._places.at_hand(pool, hash)
+                if place is None:
+                    yield from request.block()
+                    if has_steps:
+                        self._places.wait_while_paused(request)
+                    place = self._places.place(pool, hash, request)
                 self._complete(type, body, place, request)
                 call = Call(type, body, bulk, request=request.id, expect=expect, spare=spare, need=need, epoch=place.epoch)
                 call.pool, call.osd = place.pg[0], place.primary.entity
                 call.heard_of_move = functools.partial(self._places.heard_of_move, hash, place, request)
                 has_moved = functools.partial(self._has_moved, hash, place, request, call)
+                yield from self._client.offer(place.primary, call, request)
                 try:
                     answer = self._client.send(place.primary, call, request, SILENCE, has_moved)
                 except errors.TryAgain:
@@ -359,7 +372,7 @@ class Connection:
             self._places.require(snap)
         if hash or name:
             body[4] = {1: hash, 2: namespace, 3: name}
-        reply, place = self._ask_osd(Type.LIST, pool, hash, body)
+        reply, place = run(self._ask_osd(Type.LIST, pool, hash, body))
         answer = reply.body
         objects = [Listed(o[2], o.get(3) or 0, _version(o.get(4)), _time(o.get(5)), bool(o.get(6))) for o in answer.get(1) or []]
         if answer.get(3):

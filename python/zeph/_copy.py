@@ -7,11 +7,14 @@ from itertools import chain
 from typing import Iterator
 
 from zeph import _steps as steps
+from zeph._checksum import checksum
 from zeph._connection import Step
+from zeph._get import check_sum
 from zeph._put import Conditions, Stored, put_plain
 from zeph._reader import Stream
 from zeph._record import PIECE, Record, Records, parse_pairs
 from zeph._retry import Retries, is_conflict
+from zeph._tasks import Task, run
 from zeph._wire import Op
 from zeph._writer import Upload
 from zeph.errors import Changed, Error, unknown_after
@@ -21,23 +24,33 @@ _MAX_BYTES = 1 << 20    # of their names and values, unless a single one is larg
 _MAX_PLAIN = 14 << 20   # bytes of data that fit in one request along with them
 
 
-def copy(source: Records, name: str, target: Records, to_name: str, conditions: Conditions) -> Stored:
-    """Copies one version of an object. If the source changes meanwhile, the copy starts over."""
+def copy(source: Records, name: str, target: Records, to_name: str, conditions: Conditions, expect: int = PIECE) -> Task[Stored]:
+    """Copies one version of an object. If the source changes meanwhile, the copy starts over.
+
+    expect is the number of bytes to read along with the record.
+    """
     same_pool = (source.connection.fsid, source.pool, source.snap) == (target.connection.fsid, target.pool, target.snap)
     if same_pool and (source.namespace, name) == (target.namespace, to_name):
-        record, _ = source.find(name)
+        record, _ = yield from source.find_task(name)
         conditions.check(record)
         return Stored(record.size, record.version, record.sum, record.manifest is not None)
     retries, stored = Retries(source.timeout), None
     try:
         while True:
             try:
-                record, (first_entry, data) = source.find(name, Step(Op.LIST_OMAP, length=1), steps.read_range(0, PIECE))
-                omap = _omap(source, name, record) if parse_pairs(first_entry)[0] else iter(())
-                with closing(Stream(source, name, record, data)) as stream:
-                    batches = _batches(chain((steps.set_xattr(*pair) for pair in record.xattrs.items()), omap))
-                    first = dataclasses.replace(conditions, more=(Step(Op.CLEAR_OMAP), *next(batches)))
-                    stored = _copy_data(stream, record, target, to_name, first)
+                record, (first_entry, data) = yield from source.find_task(name, Step(Op.LIST_OMAP, length=1), steps.read_range(0, expect))
+                has_omap, is_whole = bool(parse_pairs(first_entry)[0]), not record.manifest and len(data) == record.size
+                if has_omap or not is_whole or len(record.xattrs) > _MAX_STEPS:
+                    yield None  # so that the copy is not stopped between two of its writes
+                omap = _omap(source, name, record) if has_omap else iter(())
+                batches = _batches(chain((steps.set_xattr(*pair) for pair in record.xattrs.items()), omap))
+                first = dataclasses.replace(conditions, more=(Step(Op.CLEAR_OMAP), *next(batches)))
+                if is_whole:
+                    check_sum(record, checksum(data))
+                    stored = yield from put_plain(target, to_name, memoryview(data), first)
+                else:
+                    with closing(Stream(source, name, record, data)) as stream:
+                        stored = _copy_data(stream, record, target, to_name, first)
                 for batch in batches:   # the condition keeps them out of an object that another client has written
                     stored = dataclasses.replace(stored, version=target.write(to_name, steps.is_version(stored.version), *batch))
                 return stored
@@ -54,7 +67,7 @@ def copy(source: Records, name: str, target: Records, to_name: str, conditions: 
 
 def _copy_data(stream: Stream, record: Record, target: Records, name: str, conditions: Conditions) -> Stored:
     if not record.manifest and record.size <= _MAX_PLAIN:   # stays unstriped, so that the copy also accepts appends
-        return put_plain(target, name, memoryview(b"".join(_parts(stream, record.size))), conditions)
+        return run(put_plain(target, name, memoryview(b"".join(_parts(stream, record.size))), conditions))
     upload = Upload(target, name, conditions)
     try:
         for part in _parts(stream, record.size):

@@ -5,30 +5,28 @@ data in flight would only make requests time out on a slow network.
 """
 from __future__ import annotations
 
-import collections
 from dataclasses import dataclass
-from typing import Any, Callable, Generic, Iterable, Iterator, Optional, TypeVar, Union
+from typing import Any, Callable, Generic, Iterable, Iterator, Optional, TypeVar
 
 from fsspec.callbacks import NoOpCallback
 
-from zeph._workers import Team
+from zeph._tasks import Outcome, Task, run_all
 
 SMALL = 1 << 20         # bytes of a file or range that is handled along with others
-_THREADS = 64           # lets the OSDs share a sync among many small writes
-_IN_FLIGHT = 16 * SMALL     # bytes of the jobs that run at a time
-_BATCH, _BATCH_BYTES = 512, 64 * SMALL     # jobs whose data and outcomes are held at a time, and their bytes
+_BATCH = 512            # jobs that run at a time, which lets the OSDs share a sync among many small writes
+_BATCH_BYTES = 16 * SMALL
+_SHORT_BATCH = 64       # the size that batches grow from, so that a short call reports its progress, too
 
 T = TypeVar("T")
 R_co = TypeVar("R_co", covariant=True)
-Outcome = Union[T, Exception, None]     # None if the caller has to handle the file itself
 
 
 @dataclass(frozen=True)
 class Job(Generic[R_co]):
-    """A call that may run in any thread. It returns None to leave its file to the caller."""
+    """The work on one file. The task returns None to leave the file to the caller."""
 
-    run: Callable[[], Optional[R_co]]
-    size: int = 0   # the most bytes that it transfers
+    task: Task[Optional[R_co]]
+    size: int = 0   # the bytes that it is expected to transfer
 
 
 def outcomes(jobs: Iterable[Optional[Job[T]]], is_fatal: Callable[[Exception], bool] = lambda _: True,
@@ -36,49 +34,29 @@ def outcomes(jobs: Iterable[Optional[Job[T]]], is_fatal: Callable[[Exception], b
     """Yields the result or the error of each job, in order, and None where there is no job.
 
     No job is running while the caller does, or while jobs is advanced. That is the time for local files, because each
-    system call would otherwise pass the interpreter lock to another thread. After a fatal error, the jobs of its batch
-    that have not started yield None. A KeyboardInterrupt waits for the running jobs, unless they have no effects.
+    system call would otherwise pass the interpreter lock to the network's thread. The caller must stop at a fatal error.
     """
+    for some in _batches(jobs):
+        done = iter(run_all([job.task for job in some if job], is_fatal, has_effects))
+        for job in some:
+            yield next(done) if job else None
+
+
+def _batches(jobs: Iterable[Optional[Job[T]]]) -> Iterator[list[Optional[Job[T]]]]:
+    """Groups jobs. If jobs raises an error, the jobs before it are yielded first."""
     some: list[Optional[Job[T]]] = []
-    size, most = 0, 1   # the first job looks up the pool, so that the others need not
-    for job in jobs:
-        some.append(job)
-        size += job.size if job else 0
-        if len(some) == most or size >= _BATCH_BYTES:
-            yield from _run_batch(some, is_fatal, has_effects)
-            some, size, most = [], 0, min(max(_THREADS, 2 * most), _BATCH)     # a short call reports its progress, too
-    yield from _run_batch(some, is_fatal, has_effects)
-
-
-def _run_batch(jobs: list[Optional[Job[T]]], is_fatal: Callable[[Exception], bool], has_effects: bool) -> list[Outcome[T]]:
-    results: list[Outcome[T]] = [None] * len(jobs)
-    todo = collections.deque((i, job) for i, job in enumerate(jobs) if job)     # popleft and clear are atomic
-
-    def work() -> None:
-        while True:
-            try:
-                i, job = todo.popleft()
-            except IndexError:
-                return
-            try:
-                results[i] = job.run()
-            except Exception as error:
-                results[i] = error
-                if is_fatal(error):
-                    todo.clear()
-
-    if len(todo) == 1:
-        work()
-    threads = min(len(todo), _THREADS, _IN_FLIGHT // max([1, *(job.size for _, job in todo)]))
-    team = Team(threads)
+    size, most = 0, 1   # the first job looks up the pool's PGs, so that the others need not
     try:
-        for worker in [team.submit(work) for _ in range(threads)]:
-            worker.result()
-    finally:
-        todo.clear()
-        if has_effects:
-            team.stop()
-    return results
+        for job in jobs:
+            some.append(job)
+            size += job.size if job else 0
+            if len(some) == most or size >= _BATCH_BYTES:
+                yield some
+                some, size, most = [], 0, min(max(_SHORT_BATCH, 2 * most), _BATCH)
+    except Exception:
+        yield some
+        raise
+    yield some
 
 
 def result(outcome: Outcome[T]) -> T | None:
@@ -88,10 +66,10 @@ def result(outcome: Outcome[T]) -> T | None:
     return outcome
 
 
-def run(calls: Iterable[Callable[[], None]]) -> None:
-    """Makes calls until one fails, and raises its error."""
-    jobs: Iterable[Job[object]] = map(Job, calls)
-    for outcome in outcomes(jobs):
+def run(tasks: Iterable[Task[None]], has_effects: bool = True) -> None:
+    """Runs tasks until one fails, and raises its error."""
+    jobs: Iterable[Job[object]] = map(Job, tasks)
+    for outcome in outcomes(jobs, has_effects=has_effects):
         if isinstance(outcome, Exception):
             raise outcome
 

@@ -12,6 +12,7 @@ from typing import Any, Callable, Iterable, Iterator, Optional
 from fsspec import AbstractFileSystem
 
 from zeph import _fspaths as paths
+from zeph._tasks import Task, run
 from zeph.errors import Damaged, NoPool, NotFound
 from zeph.pool import Info, Pool
 
@@ -36,8 +37,13 @@ def not_found(path: str) -> NotFound:
 
 def stat(pool: Pool, name: str) -> Info | None:
     """Describes an object, or returns None if there is none."""
+    return run(stat_task(pool, name))
+
+
+def stat_task(pool: Pool, name: str) -> Task[Info | None]:
+    """Like stat, as a task."""
     try:
-        return pool.stat(name) if name else None
+        return (yield from pool._stat_task(name)) if name else None
     except NoPool:
         raise
     except NotFound:

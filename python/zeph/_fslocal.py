@@ -3,15 +3,16 @@ from __future__ import annotations
 
 import errno
 import os
-import stat
 from contextlib import ExitStack
-from functools import partial
 from itertools import islice
-from typing import BinaryIO, Iterator
+from typing import Iterator
 
 from zeph import _fsbatch as batch
 from zeph import _localfile
 from zeph._fsreads import Locate
+from zeph._get import FIRST
+from zeph._put import Conditions
+from zeph._tasks import Outcome, Task
 from zeph.pool import Pool
 
 _OPEN = 64  # downloads that are synced together
@@ -33,21 +34,26 @@ def read_small(path: str) -> bytes | None:
 
 def upload(pool: Pool, name: str, data: bytes, if_absent: bool) -> batch.Job[int]:
     """Returns the job that stores a file. Its result is the size."""
-    return batch.Job(lambda: pool.put(name, data, if_absent=if_absent).size, len(data))
+    def task() -> Task[int]:
+        return (yield from pool._put_task(name, data, Conditions(if_absent))).size
+    return batch.Job(task(), len(data))
 
 
-def fetch(locate: Locate, path: str, limit: int) -> batch.Job[Fetched]:
-    """Returns the job that reads a file. It leaves it to the caller if it exceeds the limit, or may be a directory."""
-    def run() -> Fetched | None:
+def fetch(locate: Locate, path: str, size: int | None) -> batch.Job[Fetched]:
+    """Returns the job that reads a file, whose size is None if it was not listed.
+
+    The job leaves the file to the caller if it is large, has grown, or may be a directory.
+    """
+    def task() -> Task[Fetched | None]:
         try:
             pool, name = locate(path)
-            return pool._get_at_most(name, limit)
+            return (yield from pool._get_at_most(name, batch.SMALL if size is None else size))
         except (FileNotFoundError, IsADirectoryError):
             return None
-    return batch.Job(run, limit)
+    return batch.Job(task(), FIRST if size is None else size)
 
 
-def save_all(downloads: Iterator[tuple[str, batch.Outcome[Fetched]]], targets: _localfile.Targets) -> Iterator[batch.Outcome[int]]:
+def save_all(downloads: Iterator[tuple[str, Outcome[Fetched]]], targets: _localfile.Targets) -> Iterator[Outcome[int]]:
     """Writes what has been fetched to local paths, and yields each size. Other outcomes are passed on."""
     while some := list(islice(downloads, _OPEN)):
         unsaved = {path: fetched for path, fetched in some if isinstance(fetched, tuple)}
@@ -63,22 +69,20 @@ def save_all(downloads: Iterator[tuple[str, batch.Outcome[Fetched]]], targets: _
 
 
 def _save(unsaved: dict[str, Fetched], paths: list[str], targets: _localfile.Targets) -> None:
-    """Syncs the files concurrently, so that they share the disk's flushes, and then gives them their names in order.
+    """Starts to write all files to the disk, so that they share its flushes, and then syncs and names each in order.
 
     It removes each file that it has saved from unsaved.
     """
     with ExitStack() as unfinished:
-        staged: list[tuple[str, BinaryIO, ExitStack]] = []
+        staged: list[tuple[str, ExitStack]] = []
         for path in paths:
             data, xattrs = unsaved[path]
             one = unfinished.enter_context(ExitStack())
             file = one.enter_context(_localfile.replacing(path, _localfile.mode_limit(xattrs)))
             file.write(data)
-            file.flush()
-            staged.append((path, file, one))
-        descriptors = [file.fileno() for _, file, _ in staged]
-        batch.run(partial(os.fsync, one) for one in descriptors if stat.S_ISREG(os.fstat(one).st_mode))
-        for path, _, one in staged:
+            _localfile.start_writeback(file)
+            staged.append((path, one))
+        for path, one in staged:
             targets.claim(path)
             one.close()
             del unsaved[path]

@@ -7,6 +7,7 @@ import os
 
 from zeph import _fslist as listing
 from zeph import _fspaths as paths
+from zeph._tasks import Task, run
 from zeph.errors import Damaged, NoAccess, TryAgain
 from zeph.pool import Pool
 
@@ -19,6 +20,23 @@ class Plan:
 
     def __init__(self) -> None:
         self._is_file: dict[tuple[int, str], bool] = {}     # by pool id and name
+        self._is_stored: dict[tuple[int, str], bool] = {}   # whether a file existed when it was looked up
+
+    def look_up(self, pool: Pool, name: str) -> Task[None]:
+        """Finds out whether a name is a stored file, and remembers it."""
+        try:
+            self._is_stored[pool.id, name] = (yield from listing.stat_task(pool, name)) is not None
+        except NoAccess:    # the client's caps may cover only a prefix
+            self._is_stored[pool.id, name] = False
+
+    def is_file(self, pool: Pool, name: str) -> bool:
+        """Reports whether a name is a planned or a stored file. It looks up each name once."""
+        key = pool.id, name
+        if key in self._is_file:
+            return self._is_file[key]
+        if key not in self._is_stored:
+            run(self.look_up(pool, name))
+        return self._is_stored[key]
 
     def add(self, pool: Pool, name: str) -> None:
         """Adds a file. Raises an error if it conflicts with another one, or is below a stored file."""
@@ -27,16 +45,11 @@ class Plan:
             raise _is_directory(pool, name)
 
     def check_parents(self, pool: Pool, name: str) -> None:
-        """Raises NotADirectoryError if a name is below a file. It looks up each directory once."""
+        """Raises NotADirectoryError if a name is below a file."""
         for parent in paths.parents(name):
-            key = pool.id, parent
-            if key not in self._is_file:
-                try:
-                    self._is_file[key] = listing.stat(pool, parent) is not None
-                except NoAccess:    # the client's caps may cover only a prefix
-                    self._is_file[key] = False
-            if self._is_file[key]:
+            if self.is_file(pool, parent):
                 raise NotADirectoryError(errno.ENOTDIR, f"{pool.name}/{parent} is a file", f"{pool.name}/{name}")
+            self._is_file[pool.id, parent] = False
 
 
 class Places:

@@ -1,13 +1,14 @@
 """Reads many files or ranges in one call, for the fsspec file system."""
 from __future__ import annotations
 
-from functools import partial
 from typing import Any, Callable, NamedTuple, Optional, Sequence
 
 from zeph._fsbatch import SMALL, Job, outcomes, result
+from zeph._get import FIRST
+from zeph._tasks import Task
 from zeph.pool import Pool
 
-Locate = Callable[[str], tuple[Pool, str]]  # returns the pool of a path and the name in it; any thread may call it
+Locate = Callable[[str], tuple[Pool, str]]  # returns the pool of a path and the name in it
 
 
 class Range(NamedTuple):
@@ -32,7 +33,7 @@ def read_all(locate: Locate, cat_file: Callable[..., bytes], ranges: Sequence[Ra
              raises: bool) -> list[bytes | Exception]:
     """Returns the data or the error of each range. If raises is set, it raises the first error instead."""
     results: list[bytes | Exception] = []
-    jobs = (Job(partial(_read_small, locate, one), SMALL) if len(ranges) > 1 else None for one in ranges)
+    jobs = (_job(locate, one) if len(ranges) > 1 else None for one in ranges)
     for one, outcome in zip(ranges, outcomes(jobs, lambda _: raises, has_effects=False)):
         try:
             data = result(outcome)
@@ -44,12 +45,21 @@ def read_all(locate: Locate, cat_file: Callable[..., bytes], ranges: Sequence[Ra
     return results
 
 
-def _read_small(locate: Locate, one: Range) -> bytes | None:
-    pool, name = locate(one.path)
+def _job(locate: Locate, one: Range) -> Job[bytes] | None:
     if one.start is None and one.end is None:
-        fetched = pool._get_at_most(name, SMALL)
-        return fetched[0] if fetched else None
+        return Job(_read_file(locate, one.path), FIRST)
     start = one.start or 0
     if one.end is not None and 0 <= start < one.end <= start + SMALL:
-        return pool.read(name, start, one.end - start)
+        return Job(_read_range(locate, one.path, start, one.end - start), one.end - start)
     return None
+
+
+def _read_file(locate: Locate, path: str) -> Task[bytes | None]:
+    pool, name = locate(path)
+    fetched = yield from pool._get_at_most(name, SMALL)
+    return fetched[0] if fetched else None
+
+
+def _read_range(locate: Locate, path: str, start: int, length: int) -> Task[bytes]:
+    pool, name = locate(path)
+    return (yield from pool._read_task(name, start, length))[0]

@@ -15,8 +15,8 @@
   directory that rules out a new file. It then copies the download into it, and a crash meanwhile leaves a mix of both.
 - get gives a file no wider permissions than the mode that zeph put or zeph sync has stored. put stores no mode.
 - A recursive call lists once, so walk does not show what changes while it runs. Nothing is cached between calls.
-- cat, cat_ranges, get, put, copy, mv and rm handle 16 to 64 small files at a time. They report to a callback in batches
-  of up to 512 files. If one fails, or the callback raises an exception, the rest of its batch may have been handled.
+- cat, cat_ranges, get, put, copy, mv and rm handle up to 512 small files at a time, and report to a callback after
+  each batch. If one fails, or the callback raises an exception, the rest of its batch may have been handled.
 - Append mode and blockcache:: are not supported, and fsspec's cache options have no effect.
 """
 from __future__ import annotations
@@ -45,9 +45,12 @@ from zeph._closing import is_upload_of_failed_block
 from zeph._fscompress import Compressed
 from zeph._fslist import Entry
 from zeph._fsplaces import Places, Plan
-from zeph._fsreads import Locate, Range, ranges_of, read_all
+from zeph._fsreads import Range, ranges_of, read_all
+from zeph._put import Conditions
 from zeph._reader import ObjectReader
+from zeph._record import PIECE
 from zeph._request import DEFAULT_TIMEOUT
+from zeph._tasks import Task, run
 from zeph._wire import Version
 from zeph._writer import ObjectWriter, TextWriter, log_interrupted
 from zeph.cluster import Cluster, connect
@@ -131,19 +134,22 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
                 return pool, name
         raise IsADirectoryError(errno.EISDIR, "expected zeph://POOL/OBJECT", path)
 
-    def _locator(self) -> Locate:
-        """Returns _object for the worker threads of a _bulk method, which share its pools."""
-        pools = self._call.pools
+    def _plan(self) -> Plan:
+        return getattr(self._call, "plan", None) or Plan()
 
-        def locate(path: str) -> tuple[Pool, str]:
-            self._call.pools = pools
-            return self._object(path)
-        return locate
+    def _look_up_directories(self, targets: Iterable[str]) -> None:
+        """Looks up the directories that a _bulk method will write to, concurrently instead of one by one."""
+        directories: dict[tuple[Pool, str], None] = {}
+        for path in dict.fromkeys(self._strip_protocol(target).rpartition("/")[0] for target in targets):
+            if "/" in path:
+                pool, name = self._split(path)
+                directories.update(((pool, one), None) for one in (*paths.parents(name), name))
+        batch.run(starmap(self._plan().look_up, directories), has_effects=False)
 
     def _destination(self, path: str) -> tuple[Pool, str]:
         """Splits the path of a file that is about to be written, and checks that it may be."""
         pool, name = self._object(path)
-        self._places.check(pool, name, getattr(self._call, "plan", None) or Plan())
+        self._places.check(pool, name, self._plan())
         return pool, name
 
     # Directories. Objects are listed in hash order, so each listing scans the whole namespace.
@@ -232,11 +238,10 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         if not exist_ok and self.exists(path):
             raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
         if self._strip_protocol(path):
-            pool, name = self._split(path)
-            with contextlib.suppress(NoAccess):
-                if listing.stat(pool, name):
-                    raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
-            Plan().check_parents(pool, name)
+            (pool, name), plan = self._split(path), self._plan()
+            if plan.is_file(pool, name):
+                raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
+            plan.check_parents(pool, name)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
         self.mkdir(path, exist_ok=exist_ok)
@@ -297,7 +302,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         if len(found) == 1 and not isinstance(path, list) and found[0] == self._strip_protocol(path):
             return self.cat_file(found[0], **options)
         ranges = [Range(one, options.get("start"), options.get("end")) for one in found]
-        results = read_all(self._locator(), self.cat_file, ranges, on_error == "raise")
+        results = read_all(self._object, self.cat_file, ranges, on_error == "raise")
         return {one: got for one, got in zip(found, results) if on_error == "return" or isinstance(got, bytes)}
 
     @_bulk
@@ -306,7 +311,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         _check_options(options)
         if max_gap is not None:
             raise NotImplementedError("the zeph file system does not merge ranges: omit max_gap")
-        return read_all(self._locator(), self.cat_file, ranges_of(paths, starts, ends), on_error != "return")
+        return read_all(self._object, self.cat_file, ranges_of(paths, starts, ends), on_error != "return")
 
     def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
         with self.open(path, _write_mode(mode), **options) as file:
@@ -320,7 +325,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         """Returns the version that the source had before it was copied, or None if it is a directory."""
         pool, name = self._source(source, target)
         if info := listing.stat(pool, name):
-            return _copy(pool, info, *self._destination(target))
+            return run(_copy(pool, info, *self._destination(target)))
         if name and not any(listing.below(pool, name)):     # a directory needs no copy, but must exist
             raise listing.not_found(self._strip_protocol(source))
         return None
@@ -390,13 +395,16 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def _copy_all(self, pairs: list[tuple[str, str]], skips_missing: bool) -> dict[str, Version | None]:
         """Returns the version that each source had before it was copied, or None if it is not a file."""
-        listed, locate = self._call.listed, self._locator()
+        listed = self._call.listed
         in_order = not {self._resolve(source) for source, _ in pairs}.isdisjoint(self._resolve(target) for _, target in pairs)
         unlisted = [] if in_order else [source for source, _ in pairs if source not in listed]
-        lookups = (batch.Job(partial(lambda path: listing.stat(*locate(path)), one)) for one in unlisted)
-        for source, info in zip(unlisted, batch.outcomes(lookups, has_effects=False)):
-            if isinstance(info, Info):
+
+        def look_up(source: str) -> Task[None]:
+            if info := (yield from listing.stat_task(*self._split(source))):
                 listed[source] = info
+
+        batch.run(map(look_up, unlisted), has_effects=False)
+        self._look_up_directories(target for source, target in pairs if listed.get(source))
 
         def is_fatal(error: Exception) -> bool:
             return not (skips_missing and isinstance(error, NotFound)) or isinstance(error, NoPool)
@@ -406,7 +414,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             info = listed.get(source)
             if in_order or not info or info.size > batch.SMALL:
                 return None
-            return batch.Job(partial(_copy, pool, info, *self._destination(target)), info.size)
+            return batch.Job(_copy(pool, info, *self._destination(target)), info.size)
 
         copied: dict[str, Version | None] = {}
         for (source, target), outcome in zip(pairs, batch.outcomes(starmap(job, pairs), is_fatal)):
@@ -424,14 +432,13 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     @_bulk
     def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
         pairs = self._select(rpath, recursive).pair(LocalFileSystem(), lpath, recursive, maxdepth)
-        targets, locate = _localfile.Targets(target for _, target in pairs), self._locator()
+        targets = _localfile.Targets(target for _, target in pairs)
 
         def job(source: str) -> batch.Job[local.Fetched] | None:
             info = self._call.listed.get(source)
-            size = info.size if info else batch.SMALL
-            if options or len(pairs) == 1 or self._is_listed_directory(source) or size > batch.SMALL:
+            if options or len(pairs) == 1 or self._is_listed_directory(source) or info and info.size > batch.SMALL:
                 return None
-            return local.fetch(locate, source, max(size, 1))
+            return local.fetch(self._object, source, info.size if info else None)
 
         def get_file(source: str, target: str, callback: Any = None, **options: Any) -> None:
             targets.claim(target)
@@ -451,6 +458,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
                 os.scandir(source).close()
         is_plain = len(pairs) > 1 and options.keys() <= {"mode"} and not self._intrans and not is_upload_of_failed_block()
         if_absent = _write_mode(options.get("mode", "overwrite")) == "xb"
+        self._look_up_directories(target for _, target in pairs)
 
         def job(source: str, target: str) -> batch.Job[int] | None:
             data = local.read_small(source) if is_plain else None
@@ -494,8 +502,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             self._remove_hidden(set(selected), maxdepth)
         else:
             self._remove_all(versions)
-            locate = self._locator()
-            batch.run(partial(self._remove_file, locate, one) for one in selected if one not in versions)
+            batch.run(self._remove_file(one) for one in selected if one not in versions)
 
     def _remove_hidden(self, selected: set[str], maxdepth: int | None) -> None:
         """Removes the directories that selected files of the same name have hidden. It scans each pool at most once."""
@@ -516,22 +523,20 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def _remove_all(self, versions: Mapping[str, Version | None]) -> None:
         """Removes the files that still exist, each only if it has the version given, if any."""
-        locate = self._locator()
-
-        def remove(path: str, version: Version | None) -> None:
+        def remove(path: str, version: Version | None) -> Task[None]:
             with contextlib.suppress(NotFound, IsADirectoryError):
-                pool, name = locate(path)
-                pool.remove(name, if_version=version)
+                pool, name = self._object(path)
+                yield from pool._remove_task(name, version)
 
-        batch.run(partial(remove, *one) for one in versions.items())
+        batch.run(starmap(remove, versions.items()))
 
     def rm_file(self, path: str) -> None:
-        self._remove_file(self._object, path)
+        run(self._remove_file(path))
 
-    def _remove_file(self, locate: Locate, path: str) -> None:
-        pool, name = locate(path)
+    def _remove_file(self, path: str) -> Task[None]:
+        pool, name = self._object(path)
         try:
-            pool.remove(name)
+            yield from pool._remove_task(name, None)
         except NotFound:
             if self.isdir(path):
                 raise _is_directory(path) from None
@@ -566,9 +571,9 @@ def _check_options(options: Iterable[str]) -> None:
         raise TypeError(f"the zeph file system does not support the option {unknown[0]!r}")
 
 
-def _copy(pool: Pool, source: Info, to_pool: Pool, to_name: str) -> Version:
+def _copy(pool: Pool, source: Info, to_pool: Pool, to_name: str) -> Task[Version]:
     """Returns a version that the source had before it was copied."""
-    pool.copy(source.name, to_name, pool=to_pool)
+    yield from pool._copy_task(source.name, to_pool, to_name, Conditions(), min(source.size + 1, PIECE))
     return source.version
 
 

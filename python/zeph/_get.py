@@ -12,11 +12,12 @@ from zeph._connection import Step
 from zeph._put import PARALLEL
 from zeph._record import PIECE, SUM, Manifest, Record, Records, piece_name
 from zeph._retry import Retries
+from zeph._tasks import Task
 from zeph._wire import Op
 from zeph._workers import Team
 from zeph.errors import Changed, Damaged, Mismatch, NoPool, NotFound
 
-_FIRST = 128 << 10                   # bytes read along with an object's record; enough for most objects
+FIRST = 128 << 10                    # bytes read along with an object's record; enough for most objects
 _AGAIN = 1 << 20                     # size from which reading those bytes again is cheaper than joining two parts
 _ANSWER = (16 << 20) - (64 << 10)    # maximum bytes read by one request, not counting attributes
 _GONE = "the object was changed or removed after it was opened (open it again)"
@@ -28,7 +29,7 @@ class _Replaced(Exception):
     """The object was replaced while it was being read."""
 
 
-def get(records: Records, name: str, file: BinaryIO | None = None, limit: int | None = None) -> tuple[bytes, Record]:
+def get(records: Records, name: str, file: BinaryIO | None = None, limit: int | None = None) -> Task[tuple[bytes, Record]]:
     """Reads a whole object into file, or returns its bytes if there is no file.
 
     If the object is replaced during the read, the read restarts, provided that nothing has been written to the file.
@@ -36,17 +37,18 @@ def get(records: Records, name: str, file: BinaryIO | None = None, limit: int | 
     """
     if file is not None and (not hasattr(file, "write") or isinstance(file, io.TextIOBase) or hasattr(file, "writable") and not file.writable()):
         raise TypeError('the file must be open for writing in binary mode: open(path, "wb")')
-    first, retries = _FIRST, Retries(records.timeout)
+    first, retries = FIRST, Retries(records.timeout)
     while True:
-        record, results = records.find(name, Step(Op.READ, length=first, verifies=first > _FIRST))
+        record, results = yield from records.find_task(name, Step(Op.READ, length=first, verifies=first > FIRST))
         if limit is not None and record.size > limit:
             return b"", record
-        if record.manifest is None and first == _FIRST and _AGAIN < record.size <= PIECE:
+        if record.manifest is None and first == FIRST and _AGAIN < record.size <= PIECE:
             first = PIECE
             continue
         if record.manifest is None and file is None and len(results[0]) == record.size:
-            _check_sum(record, checksum(results[0]))
+            check_sum(record, checksum(results[0]))
             return results[0], record
+        yield None
         small = record.manifest is None and record.size <= _ANSWER
         memory = io.BytesIO()
         out = memory if file is None or small else file
@@ -61,19 +63,20 @@ def get(records: Records, name: str, file: BinaryIO | None = None, limit: int | 
                 raise Changed("the object was replaced after part of it had been written to the file") from None
             if record.manifest is None:
                 # It may grow; one request cannot be interrupted.
-                first = min(_ANSWER, record.size + record.size // 8 + _FIRST)
+                first = min(_ANSWER, record.size + record.size // 8 + FIRST)
             retries.pause()
             continue
         if size != record.size:
             raise Damaged(f"{size} bytes of {record.size}")
-        _check_sum(record, total.hexdigest())
+        check_sum(record, total.hexdigest())
         if file is None:
             return memory.getvalue(), record
         _write(file, memory.getbuffer())
         return b"", record
 
 
-def _check_sum(record: Record, found: str) -> None:
+def check_sum(record: Record, found: str) -> None:
+    """Raises Damaged unless found is the object's checksum, or it has none."""
     if record.sum and record.sum != found:
         raise Damaged(f"the object's checksum is {found}, not {record.sum}")
 
@@ -164,13 +167,15 @@ def _in_order(n: int, fetch: Callable[[int], T]) -> Iterator[T]:
     return map(fetch, range(n)) if n <= 1 else Team(PARALLEL).map(fetch, range(n))
 
 
-def read(records: Records, name: str, offset: int, length: int | None) -> tuple[bytes, Record]:
+def read(records: Records, name: str, offset: int, length: int | None) -> Task[tuple[bytes, Record]]:
     """Reads a range of an object and also returns its record. The result is short at the end of the object."""
     most, retries = PIECE, Retries(records.timeout)
     while True:
         try:
             size = most if length is None else max(1, min(length, most))
-            record, results = records.find(name, Step(Op.READ, offset=offset, length=size, verifies=offset == 0))
+            record, results = yield from records.find_task(name, Step(Op.READ, offset=offset, length=size, verifies=offset == 0))
+            if record.manifest or size != length:   # more requests may follow
+                yield None
             return _read(records, name, record, results[0], offset, length), record
         except _Replaced:
             most = _ANSWER  # a single request cannot conflict with a write

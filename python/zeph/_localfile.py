@@ -62,6 +62,14 @@ def _narrow(path: str, limit: int) -> None:
             os.chmod(path, mode & limit)
 
 
+def start_writeback(file: BinaryIO) -> None:
+    """Lets the kernel write a file to the disk now, so that a later sync has less to wait for."""
+    file.flush()
+    if sys.platform == "linux":
+        with suppress(OSError):     # it is a pipe
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
 def _sync(file: BinaryIO) -> None:
     file.flush()
     os.fsync(file.fileno())
@@ -195,9 +203,12 @@ class Targets:
     def __init__(self, paths: Iterable[str]) -> None:
         self._before = {path: _file_state(path) for path in paths}
         self._claimed: dict[str, str] = {}  # paths by their case-folded form
+        self._granted: set[str] = set()
 
     def claim(self, path: str) -> None:
         """Raises FileExistsError if anything has written to a file since the call started, such as an earlier download."""
+        if path in self._granted:   # a download that ran out of space is repeated, and may have touched the file
+            return
         now, first = _file_state(path), self._claimed.setdefault(path.casefold(), path)
         changed = now != self._before[path]
         if now and first != path:   # a coarse clock or cached attributes can hide the earlier download
@@ -205,6 +216,7 @@ class Targets:
         if changed:
             raise FileExistsError(errno.EEXIST, "another download or program has written this file, perhaps under another "
                                   "name; get the object separately", path)
+        self._granted.add(path)
 
 
 def _file_state(path: str) -> tuple[int, int] | None:

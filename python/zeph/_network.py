@@ -11,6 +11,7 @@ Under gevent or eventlet, the thread is a greenlet; see zeph._green.
 from __future__ import annotations
 
 import collections
+import contextlib
 import math
 import os
 import select
@@ -78,6 +79,22 @@ class Network:
         """Reports whether there is a session with a daemon, or one that is being opened."""
         return to in self._links
 
+    def can_send_ahead(self, to: Peer) -> bool:
+        """Reports whether a request to a daemon would be sent and completed without any help from its caller."""
+        link = self._links.get(to)
+        return bool(self._thread and link and link.session.open)
+
+    def send_ahead(self, to: Peer, call: Call) -> None:
+        """Sends a request on an existing session. The caller must later pass it to call or to abandon."""
+        self._do(lambda: self._admit(to, call, None), is_urgent=False)
+        call.is_ahead = True
+
+    def abandon(self, to: Peer, call: Call) -> None:
+        """Forgets a request that was sent ahead. It may still be executed."""
+        if call.is_ahead and not call.has_ended:
+            with contextlib.suppress(errors.Closed):
+                self._do(lambda: self._cancel(to, call))
+
     def drop(self, to: Peer, session: Optional[Session]) -> None:
         """Closes a session with a daemon, unless it has already been replaced."""
         def drop() -> None:
@@ -97,19 +114,25 @@ class Network:
         Raises Refused if the reply is an error, and Lost if there is no reply.
         call.sent tells whether the daemon may have received the request. Progress extends the deadline by call.patience.
         """
-        link = self._links.get(to)
-        if not (link and link.session.open) and not self.proxy and not self._closed:
-            self._check_process()
-            self._names.look_up(to.endpoint, min(until, call.sign + silence))
-            call.sign = time.monotonic()
-        if not self._send_directly(to, call):
-            self._do(lambda: self._admit(to, call, ticket), is_urgent=False)
+        if call.is_ahead:
+            call.sign = time.monotonic()    # nobody has looked for progress so far
+        else:
+            self._send(to, call, min(until, call.sign + silence), ticket)
         if not call.has_ended:
             self._await(to, call, until, silence, moved)
         if call.error:
             raise call.error
         assert call.answer
         return call.answer
+
+    def _send(self, to: Peer, call: Call, until: float, ticket: Optional[bytes]) -> None:
+        link = self._links.get(to)
+        if not (link and link.session.open) and not self.proxy and not self._closed:
+            self._check_process()
+            self._names.look_up(to.endpoint, until)
+            call.sign = time.monotonic()
+        if not self._send_directly(to, call):
+            self._do(lambda: self._admit(to, call, ticket), is_urgent=False)
 
     def _send_directly(self, to: Peer, call: Call) -> bool:
         """Sends a read from this thread if the link is lent. Reports whether it has dealt with the call.

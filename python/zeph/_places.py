@@ -16,6 +16,7 @@ from zeph._request import Request
 from zeph._wire import Class, Code
 
 PG = tuple[int, int]    # pool id, and PG number within the pool
+PAUSES = {"pauserd", "pausewr"}
 FLAGS_FOR = 5.0         # seconds without an OSD reply after which the cluster flags may be stale
 FLAGS_GRACE = 1.0       # seconds for which other threads may use the last flags while one fetches new ones
 CONFIRMED_FOR = 5.0     # seconds after a lookup during which hints can make another one unnecessary
@@ -122,6 +123,18 @@ class Places:
             self._pools = pools
         return pools
 
+    def at_hand(self, pool_id: int, hash: int) -> Place | None:
+        """Returns what place would, if it is known without asking the monitors that no request has to wait."""
+        with self._lock:
+            pool = self._pools.get(pool_id)
+            if pool is None or not self._confirm_flags(time.monotonic()) or not PAUSES.isdisjoint(self._flags):
+                return None
+            place = self._places.get((pool_id, stable_mod(hash, pool.pg_num)))
+        return place if place and self._is_usable(place, pool.pg_num) else None
+
+    def _is_usable(self, place: Place, pg_num: int) -> bool:
+        return not place.in_doubt and place.pg_num == pg_num and place.epoch >= self._least
+
     def place(self, pool_id: int, hash: int, request: Request) -> Place:
         """Returns the PG that contains a hash, and where it is served. Waits until it is."""
         while True:
@@ -129,7 +142,7 @@ class Places:
             pg = stable_mod(hash, pg_num)
             with self._lock:
                 place = self._places.get((pool_id, pg))
-            if place and not place.in_doubt and place.pg_num == pg_num and place.epoch >= self._least:
+            if place and self._is_usable(place, pg_num):
                 return place
             old = place
             place, neighbors = self._find(pool_id, hash, request.deadline)
@@ -263,11 +276,17 @@ class Places:
             request.last = f"the cluster is paused (flag {flag})"
             request.pause()
 
+    def _confirm_flags(self, now: float) -> bool:
+        """Reports whether the flags are current, and if so renews their grace. The caller must hold the lock."""
+        are_current = self._flags_at == self._epoch and now - self._heard < FLAGS_FOR
+        if are_current:
+            self._flags_until = now + FLAGS_GRACE
+        return are_current
+
     def _current_flags(self, deadline: float) -> list[str]:
         with self._lock:
             epoch, now = self._epoch, time.monotonic()
-            if self._flags_at == epoch and now - self._heard < FLAGS_FOR:
-                self._flags_until = now + FLAGS_GRACE
+            if self._confirm_flags(now):
                 return self._flags
             are_recent = self._flags_at >= 0 and now < self._flags_until
         if not are_recent:

@@ -17,6 +17,7 @@ from zeph._checksum import checksum
 from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict, needs_record
+from zeph._tasks import Task
 from zeph._wire import Bytes, Op, Version
 from zeph._workers import Team
 from zeph.errors import (Damaged, Error, Exists, Failed, Mismatch, NoAccess, NoPool, NoSnapshot, NotFound, TryAgain,
@@ -140,26 +141,27 @@ def _read_chunks(file: BinaryIO) -> Iterator[memoryview]:
         first = False
 
 
-def put(records: Records, name: str, data: Data, conditions: Conditions) -> Stored:
+def put(records: Records, name: str, data: Data, conditions: Conditions) -> Task[Stored]:
     """Stores data as an object."""
     parts = chunks(data)
     begin = list(islice(parts, 2))
     if len(begin) == 1:
-        return put_plain(records, name, begin[0], conditions)
+        return (yield from put_plain(records, name, begin[0], conditions))
+    yield None
     return StripedPut(records, name, conditions).run(chain(begin, parts))
 
 
-def put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Stored:
+def put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Task[Stored]:
     """Stores an object without striping.
 
     The object's record is read only if the writes that need no read are rejected, so an unconditional put takes one round
     trip unless it replaces a striped object.
     """
     with conditions.explained():
-        return _put_plain(records, name, data, conditions)
+        return (yield from _put_plain(records, name, data, conditions))
 
 
-def _put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Stored:
+def _put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Task[Stored]:
     total = checksum(data)
     content = [steps.with_data(Op.WRITE_FULL, data), steps.set_xattr(SUM, total.encode()), *conditions.extra_steps()]
     mark = steps.set_xattr(KIND, PLAIN)
@@ -175,10 +177,11 @@ def _put_plain(records: Records, name: str, data: memoryview, conditions: Condit
         blind = create if conditions.if_absent else over_plain
     if blind:
         try:
-            return done(records.write(name, *blind))
+            return done((yield from records.write_task(name, *blind)))
         except Error as error:
             if not needs_record(error):
                 raise
+    yield None
     before, retries = None, Retries(records.timeout)
     while True:
         record = conditions.look(records, name)
@@ -491,10 +494,10 @@ def remove_corrupt(records: Records, name: str) -> bool:
     return True
 
 
-def _remove_plain(records: Records, name: str, version: Version) -> bool:
+def _remove_plain(records: Records, name: str, version: Version) -> Task[bool]:
     """Removes an unstriped object without reading its record first. Returns False if the record has to be read."""
     try:
-        records.write(name, steps.is_version(version), steps.is_xattr(KIND, PLAIN), steps.count_xattrs(NOTE, 0), Step(Op.REMOVE))
+        yield from records.write_task(name, steps.is_version(version), steps.is_xattr(KIND, PLAIN), steps.count_xattrs(NOTE, 0), Step(Op.REMOVE))
     except Error as error:
         if needs_record(error):
             return False
@@ -502,10 +505,11 @@ def _remove_plain(records: Records, name: str, version: Version) -> bool:
     return True
 
 
-def remove(records: Records, name: str, if_version: Version | None = None) -> None:
+def remove(records: Records, name: str, if_version: Version | None = None) -> Task[None]:
     """Removes an object, but keeps the notes of puts in progress, so that they can finish."""
-    if if_version is not None and if_version != Version() and _remove_plain(records, name, if_version):
+    if if_version is not None and if_version != Version() and (yield from _remove_plain(records, name, if_version)):
         return
+    yield None
     retries = Retries(records.timeout)
     while True:
         try:

@@ -9,6 +9,7 @@ from datetime import datetime
 from zeph import _steps as steps
 from zeph._checksum import checksum
 from zeph._connection import Connection, Reply, Step
+from zeph._tasks import Task, run
 from zeph._wire import Op, Version, loads
 from zeph.errors import Denied, Failed, NoPool, NotFound
 
@@ -123,14 +124,21 @@ class Records:
 
     def write(self, name: str, *todo: Step) -> Version:
         """Sends steps that change an object. Returns its new version."""
+        return run(self.write_task(name, *todo))
+
+    def write_task(self, name: str, *todo: Step) -> Task[Version]:
+        """Like write, as a task."""
         if self.snap:
             raise Denied("a snapshot is read-only")
-        return self.connection.write(self.pool, self.namespace, name, todo).version
+        return (yield from self.connection.write_task(self.pool, self.namespace, name, todo)).version
 
     def look(self, name: str, *more: Step) -> tuple[Record, list[bytes]]:
         """Reads an object's record and executes further steps in the same request. Also returns their results."""
+        return run(self._look(name, *more))
+
+    def _look(self, name: str, *more: Step) -> Task[tuple[Record, list[bytes]]]:
         try:
-            reply = self.read(name, Step(Op.LIST_XATTRS), *more)
+            reply = yield from self.connection.read_task(self.pool, self.namespace, name, (Step(Op.LIST_XATTRS), *more), snap=self.snap)
         except NoPool:
             raise
         except NotFound:
@@ -139,7 +147,7 @@ class Records:
         if incomplete:
             raise Failed("the object has more attributes than fit in a reply")
         if reply.unverified and checksum(reply.parts[-1]).encode() != attributes.get(SUM):
-            return self.look(name, *more[:-1], replace(more[-1], verifies=False))   # the OSD can then repair it
+            return (yield from self._look(name, *more[:-1], replace(more[-1], verifies=False)))     # the OSD can then repair it
         record = Record(stored=True, kind=PLAIN, version=reply.version, size=reply.size, modified=reply.modified)
         record.corrupt = reply.corrupt
         for key, value in attributes.items():
@@ -160,7 +168,11 @@ class Records:
 
     def find(self, name: str, *more: Step) -> tuple[Record, list[bytes]]:
         """Reads the record of an object that must exist."""
-        record, parts = self.look(name, *more)
+        return run(self.find_task(name, *more))
+
+    def find_task(self, name: str, *more: Step) -> Task[tuple[Record, list[bytes]]]:
+        """Like find, as a task."""
+        record, parts = yield from self._look(name, *more)
         if not record.exists:
             raise NotFound("the object does not exist")
         return record, parts

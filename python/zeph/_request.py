@@ -12,6 +12,7 @@ from zeph import errors
 from zeph._link import Peer
 from zeph._network import Network
 from zeph._session import Answer, Call, Lost, Refused, Session
+from zeph._tasks import Task
 from zeph._tickets import Tickets
 from zeph._wire import Code, Type, Version
 
@@ -66,6 +67,12 @@ class Request:
         if pg != self._floor_pg and self._floor.epoch > self._floor_epoch:
             return Version(self._floor_epoch)
         return self._floor
+
+    def block(self) -> Task[None]:
+        """Announces that the request may take long. The time that it then waits for a thread does not count."""
+        began = time.monotonic()
+        yield None
+        self.deadline += time.monotonic() - began
 
     def pause(self) -> None:
         """Backs off before the next send. Raises TryAgain when the time is up."""
@@ -172,15 +179,38 @@ class Client:
         request.last = f"{to.entity} replied late"
         self.network.drop(to, call.session)
 
+    def offer(self, to: Peer, call: Call, request: Request) -> Task[None]:
+        """Lets whoever runs the task send a request ahead. send must follow in either case."""
+        def send_ahead() -> Call:
+            request.sent = time.monotonic()
+            self.network.send_ahead(to, call)
+            return call
+
+        if self._replaced or not self.network.can_send_ahead(to):
+            yield from request.block()
+            call.sign = time.monotonic()
+            return
+        try:
+            yield send_ahead
+            is_decided = call.answer or isinstance(call.error, Refused) and call.error.code in HARMLESS
+            if call.is_ahead and not is_decided:
+                yield from request.block()
+        except BaseException:   # such as GeneratorExit
+            self.network.abandon(to, call)
+            raise
+
     def send(self, to: Peer, call: Call, request: Request, silence: float, moved: Optional[Callable[[], bool]] = None) -> Optional[Answer]:
-        """Sends a request once.
+        """Sends a request once, unless it was sent ahead, and waits for the reply.
 
         Returns None, after any pause, if it should be sent again. Network.call describes silence and moved.
         """
-        if self._replaced:
-            raise errors._NewClusterFailed(self._replaced)
-        began = request.sent = time.monotonic()
-        ticket = None if self.network.is_connected(to) else self._tickets.show(to.entity, request.deadline)
+        ticket = None
+        if not call.is_ahead:
+            if self._replaced:
+                raise errors._NewClusterFailed(self._replaced)
+            request.sent = time.monotonic()
+            if not self.network.is_connected(to):
+                ticket = self._tickets.show(to.entity, request.deadline)
         call.patience = request.patience
         try:
             try:
@@ -194,7 +224,7 @@ class Client:
             request.lost(call, e)
         except Refused as e:
             if e.code == Code.LOG_IN_AGAIN:
-                self._tickets.expire(began)
+                self._tickets.expire(request.sent)
                 self.network.drop(to, call.session)
             if e.wants_key:
                 name = shlex.quote(self.network.sender.entity)

@@ -11,6 +11,7 @@ from zeph._connection import Step
 from zeph._put import Stored
 from zeph._record import NOTE, Record, Records
 from zeph._retry import Retries
+from zeph._tasks import run
 from zeph._wire import Op, Version
 from zeph.errors import Damaged, Failed, Unknown
 
@@ -60,7 +61,7 @@ def rollback(records: Records, snapshot: Records, name: str) -> Stored | None:
     while True:
         was = snapshot.look(name)[0]
         if not was.exists:
-            _put.remove(records, name)
+            run(_put.remove(records, name))
             return None
         try:
             now = records.look(name)[0]

@@ -14,6 +14,7 @@ from zeph._closing import Cause, Opening
 from zeph._put import Conditions, Stored, StripedPut, put_plain
 from zeph._reader import Context
 from zeph._record import PIECE, Records
+from zeph._tasks import run
 from zeph.errors import Damaged, Failed, NoAccess
 
 if TYPE_CHECKING:
@@ -48,7 +49,7 @@ class Upload:
     def commit(self) -> Stored:
         if self.striped:
             return self.striped.run(iter([self._take()]))
-        return put_plain(self._records, self.name, self._take(), self._conditions)
+        return run(put_plain(self._records, self.name, self._take(), self._conditions))
 
     def abort(self) -> None:
         self._take()

@@ -12,8 +12,9 @@ from zeph import _copy, _get, _list, _put, _snap, _watch
 from zeph._connection import Connection, Step
 from zeph._put import Conditions, Data, Stored
 from zeph._reader import ObjectReader, open_stream
-from zeph._record import PIECES, Record, Records, parse_pairs
+from zeph._record import PIECE, PIECES, Record, Records, parse_pairs
 from zeph._snap import Snap
+from zeph._tasks import Task, run
 from zeph._watch import Watcher, WatchEvent
 from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
@@ -90,9 +91,13 @@ class Pool:
         if_version: raise Mismatch if it has another version
         xattrs:     attributes to set in the same step
         """
+        return run(self._put_task(name, data, Conditions(if_absent, if_exists, if_version, dict(xattrs or {}))))
+
+    def _put_task(self, name: str, data: Data, conditions: Conditions) -> Task[Info]:
         with self._doing("put", name):
-            xattrs = {check_xattr(key): value for key, value in (xattrs or {}).items()}
-            done = _put.put(self._records, name, data, Conditions(if_absent, if_exists, if_version, xattrs))
+            for key in conditions.xattrs:
+                check_xattr(key)
+            done = yield from _put.put(self._records, name, data, conditions)
         return _stored(name, done)
 
     def cas(self, name: str, version: Version | None, data: Data) -> Info:
@@ -110,13 +115,13 @@ class Pool:
     def get_with_info(self, name: str) -> tuple[bytes, Info]:
         """Reads an object along with its Info as of that read. The version can be passed to cas."""
         with self._doing("get", name):
-            data, record = _get.get(self._records, name)
+            data, record = run(_get.get(self._records, name))
         return data, _info(name, record)
 
-    def _get_at_most(self, name: str, limit: int) -> tuple[bytes, dict[str, bytes]] | None:
+    def _get_at_most(self, name: str, limit: int) -> Task[tuple[bytes, dict[str, bytes]] | None]:
         """Like get, but also returns the attributes. Returns None for an object of more than limit bytes."""
         with self._doing("get", name):
-            data, record = _get.get(self._records, name, limit=limit)
+            data, record = yield from _get.get(self._records, name, limit=limit)
         return (data, record.xattrs) if record.size <= limit else None
 
     def get_to(self, name: str, file: BinaryIO) -> Info:
@@ -125,7 +130,7 @@ class Pool:
         Raises Changed if a large object is replaced during the read.
         """
         with self._doing("get", name):
-            _, record = _get.get(self._records, name, file)
+            _, record = run(_get.get(self._records, name, file))
         return _info(name, record)
 
     def read(self, name: str, offset: int = 0, length: int | None = None) -> bytes:
@@ -133,10 +138,13 @@ class Pool:
         return self._read(name, offset, length)[0] if length != 0 or offset < 0 else b""
 
     def _read(self, name: str, offset: int, length: int | None) -> tuple[bytes, Record]:
+        return run(self._read_task(name, offset, length))
+
+    def _read_task(self, name: str, offset: int, length: int | None) -> Task[tuple[bytes, Record]]:
         with self._doing("read", name):
             if offset < 0 or length is not None and length < 0:
                 raise ValueError(f"offset {offset}, length {length}: they must not be negative")
-            return _get.read(self._records, name, offset, length)
+            return (yield from _get.read(self._records, name, offset, length))
 
     def copy(self, name: str, to_name: str, *, pool: Pool | None = None, if_absent: bool = False, if_version: Version | None = None) -> Info:
         """Copies the data, attributes and omap of one version of an object, and describes the copy.
@@ -148,11 +156,13 @@ class Pool:
         pool:                  the destination's pool or namespace, which may be in another cluster. Default: this one
         if_absent, if_version: conditions on the destination, as for put
         """
-        to = pool or self
+        return run(self._copy_task(name, pool or self, to_name, Conditions(if_absent, if_version=if_version)))
+
+    def _copy_task(self, name: str, to: Pool, to_name: str, conditions: Conditions, expect: int = PIECE) -> Task[Info]:
         with to._doing("copy to", to_name):
             pass    # checks the name
         with self._doing("copy", name, f" to {to._path(to_name)}"):
-            return _stored(to_name, _copy.copy(self._records, name, to._records, to_name, Conditions(if_absent, if_version=if_version)))
+            return _stored(to_name, (yield from _copy.copy(self._records, name, to._records, to_name, conditions, expect)))
 
     @overload
     def open(self, name: str, mode: Literal["rb"]) -> ObjectReader: ...
@@ -218,8 +228,11 @@ class Pool:
 
     def stat(self, name: str) -> Info:
         """Describes an object."""
+        return run(self._stat_task(name))
+
+    def _stat_task(self, name: str) -> Task[Info]:
         with self._doing("stat", name):
-            record, _ = self._records.find(name)
+            record, _ = yield from self._records.find_task(name)
         return _info(name, record)
 
     def exists(self, name: str) -> bool:
@@ -239,8 +252,11 @@ class Pool:
 
         if_version: only if the object still has this version; otherwise it raises Mismatch
         """
+        run(self._remove_task(name, if_version))
+
+    def _remove_task(self, name: str, if_version: Version | None) -> Task[None]:
         with self._doing("remove", name):
-            _put.remove(self._records, name, if_version)
+            yield from _put.remove(self._records, name, if_version)
 
     def list(self, prefix: str = "", *, after: str = "", limit: int = 0) -> Iterator[Info]:
         """Returns the objects whose names start with a prefix, in hash order.

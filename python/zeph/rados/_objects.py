@@ -13,6 +13,7 @@ from zeph import _steps as steps
 from zeph._connection import Step
 from zeph._record import KIND, NOTE, PLAIN, STRIPED, SUM, VOID, Record, Records
 from zeph._retry import Retries, is_conflict
+from zeph._tasks import run
 from zeph._wire import Op
 from zeph.rados import _reads
 from zeph.rados._errors import Error as RadosError
@@ -135,7 +136,7 @@ class _Write:
             _apply(content, step)
         exact = record.exists and (plan.exact or plan.removed or plan.seen)
         conditions = _put.Conditions(not record.exists, record.exists, record.version if exact else None, more=tuple(others))
-        return _put.put(self._records, self._name, content, conditions).version
+        return run(_put.put(self._records, self._name, content, conditions)).version
 
     def _omap_steps(self, plan: Plan, record: Record | None) -> list[Step]:
         """Returns the changes to omap keys in the form that lets an OSD accept the most."""
@@ -160,7 +161,7 @@ class _Write:
 
     def _read(self, record: Record, offset: int, length: int) -> bytes:
         try:
-            data, now = _get.read(self._records, self._name, offset, length)
+            data, now = run(_get.read(self._records, self._name, offset, length))
         except NoPool:
             raise
         except NotFound:

@@ -1,0 +1,79 @@
+"""run_all overlaps the requests of its tasks, and stops them in an orderly way."""
+from __future__ import annotations
+
+import threading
+import unittest
+from unittest import mock
+
+from zeph import _tasks
+from zeph._request import Request
+from zeph._session import Call
+from zeph._tasks import Task, blocking, run, run_all
+from zeph._wire import Type
+
+
+def always(_: Exception) -> bool:
+    return True
+
+
+def fail() -> None:
+    raise KeyError
+
+
+class TestTasks(unittest.TestCase):
+    def setUp(self) -> None:
+        self.events: list[str] = []
+
+    def request(self, name: str, error: type[BaseException] | None = None, replies: bool = True) -> Task[str]:
+        def send() -> Call:
+            self.events.append(f"send {name}")
+            call = Call(Type.PING, {}, request=1)
+            if replies:
+                call.end(mock.Mock())
+            return call
+
+        try:
+            yield send
+        except GeneratorExit:
+            self.events.append(f"stop {name}")
+            raise
+        self.events.append(f"end {name}")
+        if error:
+            raise error
+        return name
+
+    def test_run_sends_nothing_ahead(self) -> None:
+        self.assertEqual(("a", ["end a"]), (run(self.request("a")), self.events))
+
+    def test_all_are_sent_before_any_ends(self) -> None:
+        self.assertEqual(["a", "b"], run_all([self.request("a"), self.request("b")], always, True))
+        self.assertEqual(["send a", "send b", "end a", "end b"], self.events)
+
+    def test_a_missing_reply_does_not_hold_up_the_others(self) -> None:
+        with mock.patch.object(_tasks, "PROMPT", 0):
+            self.assertEqual(["a", "b"], run_all([self.request("a", replies=False), self.request("b")], always, True))
+
+    def test_blocking_tasks_overlap(self) -> None:
+        together = threading.Barrier(_tasks.THREADS, timeout=60)
+        outcomes = run_all([blocking(together.wait) for _ in range(_tasks.THREADS)], always, True)
+        self.assertCountEqual(range(_tasks.THREADS), outcomes)
+
+    def test_a_fatal_error_stops_only_later_tasks(self) -> None:
+        first, second, *rest = run_all([blocking(lambda: "a"), self.request("b", KeyError), self.request("c"), blocking(fail)], always, True)
+        self.assertEqual(("a", KeyError, [None, None]), (first, type(second), rest))
+        self.assertEqual(["send b", "send c", "end b", "stop c"], self.events)
+
+    def test_other_errors_stop_nothing(self) -> None:
+        first, second = run_all([blocking(fail), self.request("b")], lambda _: False, True)
+        self.assertEqual((KeyError, "b"), (type(first), second))
+
+    def test_an_interrupt_stops_the_tasks_in_flight(self) -> None:
+        with self.assertRaises(KeyboardInterrupt):
+            run_all([self.request("a", KeyboardInterrupt), self.request("b")], always, True)
+        self.assertEqual(["send a", "send b", "end a", "stop b"], self.events)
+
+    def test_waiting_for_a_thread_does_not_count_against_the_timeout(self) -> None:
+        request = Request(1, False, deadline=30)
+        with mock.patch("zeph._request.time", mock.Mock(monotonic=mock.Mock(side_effect=[1, 101]))):
+            run(request.block())
+        self.assertEqual(130, request.deadline)

@@ -1,0 +1,120 @@
+"""Lets one thread keep many requests in flight.
+
+A thread for each request would spend most of its time passing the interpreter lock around. So an operation is written
+once, as a generator, which is called a task. It yields in two places:
+
+- Before it sends a request, it yields a function that sends it without waiting for the reply.
+- Before anything else that may take long, such as a retry, it yields None.
+
+run ignores both, which makes the task an ordinary blocking call. run_all sends the requests of all tasks before it waits
+for any, and leaves the tasks that yield None to threads, so that they do not hold up the others.
+"""
+from __future__ import annotations
+
+import collections
+import time
+from typing import Callable, Generator, Generic, Optional, Sequence, TypeVar, Union
+
+from zeph._session import Call
+from zeph._workers import Team
+
+PROMPT = 1.0    # seconds that run_all waits for a reply, before the task has to wait for it in a thread
+THREADS = 16
+
+T = TypeVar("T")
+Task = Generator[Optional[Callable[[], Call]], None, T]
+Outcome = Union[T, Exception, None]
+
+
+def run(task: Task[T]) -> T:
+    """Runs a task in this thread, one request at a time."""
+    try:
+        while True:
+            next(task)
+    except StopIteration as end:
+        result: T = end.value
+        return result
+
+
+def blocking(call: Callable[[], T]) -> Task[T]:
+    """Returns a task that makes an ordinary call."""
+    yield None
+    return call()
+
+
+def run_all(tasks: Sequence[Task[T]], is_fatal: Callable[[Exception], bool], has_effects: bool) -> list[Outcome[T]]:
+    """Runs tasks concurrently, and returns the result or the error of each.
+
+    The tasks after one with a fatal error may be stopped where they yield, and their outcome is then None. A
+    KeyboardInterrupt stops all tasks that way. If they have effects, it first waits for the requests in flight.
+    """
+    return _Batch(tasks, is_fatal).run(has_effects)
+
+
+class _Batch(Generic[T]):
+    """The state of run_all. Tasks are named by their index."""
+
+    def __init__(self, tasks: Sequence[Task[T]], is_fatal: Callable[[Exception], bool]) -> None:
+        self._tasks, self._is_fatal = tasks, is_fatal
+        self._outcomes: list[Outcome[T]] = [None] * len(tasks)
+        self._fatal: list[int] = []     # the tasks that have failed fatally; append is atomic
+        self._sent: collections.deque[tuple[int, Call, float]] = collections.deque()    # with the time that the reply is due
+        self._blocked: list[int] = []   # the tasks that need a thread
+
+    def run(self, has_effects: bool) -> list[Outcome[T]]:
+        team = Team(THREADS)
+        try:
+            for i in range(len(self._tasks)):
+                self._advance(i)
+            while self._sent:
+                self._advance(self._await_oldest())
+            blocked, self._blocked = sorted(self._blocked), []
+            for future in [team.submit(self._finish, i) for i in blocked]:
+                future.result()
+        except BaseException:
+            self._fatal.append(-1)
+            if has_effects:
+                while self._sent:
+                    self._tasks[self._await_oldest()].close()
+                team.stop()
+            raise
+        return self._outcomes
+
+    def _await_oldest(self) -> int:
+        i, call, due = self._sent[0]
+        call.wait(due - time.monotonic())
+        self._sent.popleft()
+        return i
+
+    def _advance(self, i: int) -> None:
+        """Runs a task until it has sent a request, needs a thread, or ends."""
+        if self._stop_if_unwanted(i):
+            return
+        try:
+            if send := next(self._tasks[i]):
+                self._sent.append((i, send(), time.monotonic() + PROMPT))
+            else:
+                self._blocked.append(i)
+        except StopIteration as end:
+            self._outcomes[i] = end.value
+        except Exception as error:
+            self._fail(i, error)
+
+    def _finish(self, i: int) -> None:
+        if self._stop_if_unwanted(i):
+            return
+        try:
+            self._outcomes[i] = run(self._tasks[i])
+        except Exception as error:
+            self._fail(i, error)
+
+    def _fail(self, i: int, error: Exception) -> None:
+        self._outcomes[i] = error
+        if self._is_fatal(error):
+            self._fatal.append(i)
+
+    def _stop_if_unwanted(self, i: int) -> bool:
+        is_unwanted = bool(self._fatal) and min(self._fatal) < i
+        if is_unwanted:
+            self._tasks[i].close()
+        return is_unwanted
