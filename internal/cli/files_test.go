@@ -212,3 +212,15 @@ func TestCopyLongOmap(t *testing.T) {
 		t.Errorf("%d rows were copied of %d", strings.Count(b, "\n"), count)
 	}
 }
+
+func TestParallelMustBePositive(t *testing.T) {
+	t.Parallel()
+	s, dir := newShell(t), t.TempDir()
+	for _, command := range [][]string{
+		{"put", "demo/a/", dir}, {"get", "-r", "demo/a/", dir}, {"cp", "-r", "demo/a/", "demo/b/"}, {"sync", dir, "demo/a/"},
+	} {
+		for _, bad := range []string{"0", "-1", "many"} {
+			s.fails(cmdline.ExitUsage, "a number of at least 1", append(command, "--parallel", bad)...)
+		}
+	}
+}

@@ -30,9 +30,6 @@ func cpCommand(a *app.App) *cobra.Command {
 			if cmd.Flags().Changed(flagToNamespace) {
 				dest.namespace = toNamespace
 			}
-			if err := parallel.check(); err != nil {
-				return err
-			}
 			if recursive.isOn {
 				return o.copyAll(cmd, &dest, recursive.of(args[0]), parseTarget(args[1]), parallel.limit())
 			}

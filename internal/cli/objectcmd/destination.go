@@ -96,21 +96,29 @@ type download struct {
 	finish func(path string, object *client.State) error
 }
 
+// maxRepeated is the most that a download may have written and still be repeated on a full disk. It is what the other
+// downloads may have taken, if they are small; a file that is too large for the disk should not be fetched twice.
+const maxRepeated = largeInFlight * client.PieceSize
+
 // fetch downloads a file. Its name is durable only after sync. If the disk is full, it tries again alone, because the
 // other downloads' temporary files may have taken the space, and free it when they replace their old files.
 func (d *destination) fetch(ctx context.Context, p client.Pool, f download, bar *app.Progress) (client.Info, error) {
 	d.turn.RLock()
-	info, err := d.fetchOnce(ctx, p, f, bar)
+	info, written, err := d.fetchOnce(ctx, p, f, d.syncs, bar)
 	d.turn.RUnlock()
-	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
+	isFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+	if !isFull || d.parallel == 1 || written > maxRepeated {
 		return info, err
 	}
 	d.turn.Lock()
 	defer d.turn.Unlock()
-	return d.fetchOnce(ctx, p, f, bar)
+	info, _, err = d.fetchOnce(ctx, p, f, durable.NewGroup(1), bar) // there is no other file to wait for
+	return info, err
 }
 
-func (d *destination) fetchOnce(ctx context.Context, p client.Pool, f download, bar *app.Progress) (client.Info, error) {
+// fetchOnce also returns how many bytes it has written.
+func (d *destination) fetchOnce(ctx context.Context, p client.Pool, f download, syncs *durable.Group,
+	bar *app.Progress) (client.Info, int, error) {
 	var dir *usedDir
 	defer func() { d.leave(dir) }()
 	sink := &fileSink{to: f.to, bar: bar, open: func(limit fs.FileMode) (_ *localfile.Output, err error) {
@@ -130,7 +138,7 @@ func (d *destination) fetchOnce(ctx context.Context, p client.Pool, f download, 
 		return stored.Limit() | f.shielded()
 	}
 	info, err := fetch(ctx, p, f.object, sink, limit, func(out *localfile.Output, object *client.State) error {
-		err := out.Commit(d.syncs, func(rename func() error) error { return d.publish(f, out, object, rename) })
+		err := out.Commit(syncs, func(rename func() error) error { return d.publish(f, out, object, rename) })
 		if isAbsent(err) && !dir.IsInPlace() {
 			d.mu.Lock()
 			defer d.mu.Unlock()
@@ -141,7 +149,7 @@ func (d *destination) fetchOnce(ctx context.Context, p client.Pool, f download, 
 	if err != nil {
 		bar.Add(-sink.written)
 	}
-	return info, err
+	return info, sink.written, err
 }
 
 // publish gives a durable temporary file its name.

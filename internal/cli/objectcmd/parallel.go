@@ -7,6 +7,7 @@ import (
 	"io"
 	"iter"
 	"slices"
+	"strconv"
 	"sync"
 	"syscall"
 
@@ -134,27 +135,31 @@ func defaultLimit(large int) workLimit {
 
 // parallelFlag is the flag --parallel, which replaces the default limit with a fixed number.
 type parallelFlag struct {
-	cmd      *cobra.Command
-	large, n int
+	large int
+	n     int // 0 unless the flag is given
 }
 
 // addTo adds the flag to a command. what says what is counted, such as "files to upload".
 func (f *parallelFlag) addTo(cmd *cobra.Command, what string, large int) {
-	f.cmd, f.large = cmd, large
-	cmd.Flags().IntVar(&f.n, "parallel", 0,
+	f.large = large
+	cmd.Flags().Var(f, "parallel",
 		fmt.Sprintf("`number` of %s concurrently (default %d large ones, or up to %d small ones)", what, large, smallInFlight))
 }
 
-// check returns a usage error if the flag is given with a number that is too small.
-func (f *parallelFlag) check() error {
-	if f.cmd.Flags().Changed("parallel") && f.n < 1 {
-		return cmdline.Usagef(f.cmd, "--parallel %d: expected at least 1", f.n)
+func (f *parallelFlag) Set(text string) error {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 1 {
+		return errors.New("expected a number of at least 1")
 	}
+	f.n = n
 	return nil
 }
 
+func (f *parallelFlag) String() string { return strconv.Itoa(f.n) }
+func (f *parallelFlag) Type() string   { return "number" }
+
 func (f *parallelFlag) limit() workLimit {
-	if f.cmd.Flags().Changed("parallel") {
+	if f.n > 0 {
 		return workLimit{files: f.n}
 	}
 	return defaultLimit(f.large)

@@ -27,9 +27,6 @@ func syncCommand(a *app.App) *cobra.Command {
 			if s.exclude, err = parsePatterns(exclude); err != nil {
 				return cmdline.Usagef(cmd, "--exclude %w", err)
 			}
-			if err := parallel.check(); err != nil {
-				return err
-			}
 			s.limit = parallel.limit()
 			s.objects, s.fails, s.result.Source, s.result.Destination = o, &failures{a: a}, args[0], args[1]
 			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
