@@ -72,6 +72,18 @@ class TestTasks(unittest.TestCase):
             run_all([self.request("a", KeyboardInterrupt), self.request("b")], always, True)
         self.assertEqual(["send a", "send b", "end a", "stop b"], self.events)
 
+    def test_a_write_is_awaited_before_its_task_is_stopped(self) -> None:
+        def write(call: Call) -> Task[None]:
+            yield lambda: call
+            yield None
+
+        for has_effects, waits in (True, [0, 30]), (False, [0]):
+            call = mock.Mock(deadline=130)
+            with mock.patch.object(_tasks, "PROMPT", 0), mock.patch.object(_tasks, "THREADS", 1), \
+                    mock.patch.object(_tasks, "time", mock.Mock(monotonic=lambda: 100)):
+                run_all([blocking(fail), write(call)], always, has_effects)
+            self.assertEqual([mock.call(wait) for wait in waits], call.wait.mock_calls)
+
     def test_waiting_for_a_thread_does_not_count_against_the_timeout(self) -> None:
         request = Request(1, False, deadline=30)
         with mock.patch("zeph._request.time", mock.Mock(monotonic=mock.Mock(side_effect=[1, 101]))):

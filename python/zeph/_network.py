@@ -116,6 +116,9 @@ class Network:
         """
         if call.is_ahead:
             call.sign = time.monotonic()    # nobody has looked for progress so far
+            if call.moved_at:
+                call.progressed_at = call.sign
+                until = max(until, call.progressed_at + call.patience)
         else:
             self._send(to, call, min(until, call.sign + silence), ticket)
         if not call.has_ended:

@@ -509,14 +509,14 @@ def remove(records: Records, name: str, if_version: Version | None = None) -> Ta
     """Removes an object, but keeps the notes of puts in progress, so that they can finish."""
     if if_version is not None and if_version != Version() and (yield from _remove_plain(records, name, if_version)):
         return
-    yield None
     retries = Retries(records.timeout)
     while True:
         try:
-            record, _ = records.find(name)
+            record, _ = yield from records.find_task(name)
         except Damaged:
             if if_version not in (None, Version()):
                 raise
+            yield None
             try:
                 if remove_corrupt(records, name):
                     return
@@ -535,9 +535,12 @@ def remove(records: Records, name: str, if_version: Version | None = None) -> Ta
         if record.notes:
             todo += [Step(Op.CREATE), steps.set_xattr(KIND, VOID)]
             todo += [steps.set_xattr(note, value) for note, value in record.notes.items()]
+        if record.manifest:
+            yield None  # so that the removal is not stopped before that of the chunks
         try:
-            records.write(name, *guard, *todo)
+            yield from records.write_task(name, *guard, *todo)
         except Error as error:
+            yield None
             retries.after(error)
             continue
         if record.manifest:

@@ -1,6 +1,7 @@
 """Retries a request until it gets a reply, and tracks whether it may have been executed."""
 from __future__ import annotations
 
+import contextlib
 import itertools
 import logging
 import shlex
@@ -182,8 +183,9 @@ class Client:
     def offer(self, to: Peer, call: Call, request: Request) -> Task[None]:
         """Lets whoever runs the task send a request ahead. send must follow in either case."""
         def send_ahead() -> Call:
-            request.sent = time.monotonic()
-            self.network.send_ahead(to, call)
+            request.sent, call.deadline = time.monotonic(), request.deadline
+            with contextlib.suppress(errors.Closed):    # send raises it again, and records it in the request
+                self.network.send_ahead(to, call)
             return call
 
         if self._replaced or not self.network.can_send_ahead(to):
@@ -192,6 +194,8 @@ class Client:
             return
         try:
             yield send_ahead
+            if call.has_ended:  # the time that other tasks have taken since then must not prevent a retry
+                request.deadline += time.monotonic() - request.sent
             is_decided = call.answer or isinstance(call.error, Refused) and call.error.code in HARMLESS
             if call.is_ahead and not is_decided:
                 yield from request.block()

@@ -100,6 +100,7 @@ class Call:
         self.size = len(bulk) + expect      # bytes of data in both directions
         self.pool, self.osd = 0, ""         # where it goes, if it is for an OSD
         self.is_ahead = False               # it was sent before its caller started to wait; see zeph._tasks
+        self.deadline = 0.0                 # when its request times out, if it was sent ahead
         self.is_held = False                # it waits for room in the client's window
         self.session: Optional[Session] = None
         self.sent = False                   # the daemon may have received the request

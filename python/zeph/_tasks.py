@@ -46,45 +46,43 @@ def run_all(tasks: Sequence[Task[T]], is_fatal: Callable[[Exception], bool], has
     """Runs tasks concurrently, and returns the result or the error of each.
 
     The tasks after one with a fatal error may be stopped where they yield, and their outcome is then None. A
-    KeyboardInterrupt stops all tasks that way. If they have effects, it first waits for the requests in flight.
+    KeyboardInterrupt stops all tasks that way. If they have effects, their requests in flight are awaited first, so
+    that none takes effect after whatever the caller does next.
     """
-    return _Batch(tasks, is_fatal).run(has_effects)
+    return _Batch(tasks, is_fatal, has_effects).run()
 
 
 class _Batch(Generic[T]):
     """The state of run_all. Tasks are named by their index."""
 
-    def __init__(self, tasks: Sequence[Task[T]], is_fatal: Callable[[Exception], bool]) -> None:
-        self._tasks, self._is_fatal = tasks, is_fatal
+    def __init__(self, tasks: Sequence[Task[T]], is_fatal: Callable[[Exception], bool], has_effects: bool) -> None:
+        self._tasks, self._is_fatal, self._has_effects = tasks, is_fatal, has_effects
         self._outcomes: list[Outcome[T]] = [None] * len(tasks)
         self._fatal: list[int] = []     # the tasks that have failed fatally; append is atomic
-        self._sent: collections.deque[tuple[int, Call, float]] = collections.deque()    # with the time that the reply is due
+        self._calls: dict[int, Call] = {}   # the last request that each unfinished task has sent ahead
+        self._sent: collections.deque[tuple[int, float]] = collections.deque()  # with the time that the reply is due
         self._blocked: list[int] = []   # the tasks that need a thread
 
-    def run(self, has_effects: bool) -> list[Outcome[T]]:
+    def run(self) -> list[Outcome[T]]:
         team = Team(THREADS)
         try:
             for i in range(len(self._tasks)):
                 self._advance(i)
             while self._sent:
-                self._advance(self._await_oldest())
-            blocked, self._blocked = sorted(self._blocked), []
-            for future in [team.submit(self._finish, i) for i in blocked]:
+                i, due = self._sent.popleft()
+                self._calls[i].wait(due - time.monotonic())
+                self._advance(i)
+            blocked = collections.deque(sorted(self._blocked))
+            for future in [team.submit(self._finish_blocked, blocked) for _ in range(min(THREADS, len(blocked)))]:
                 future.result()
         except BaseException:
             self._fatal.append(-1)
-            if has_effects:
-                while self._sent:
-                    self._tasks[self._await_oldest()].close()
+            if self._has_effects:
                 team.stop()
+                for i in list(self._calls):
+                    self._stop(i)
             raise
         return self._outcomes
-
-    def _await_oldest(self) -> int:
-        i, call, due = self._sent[0]
-        call.wait(due - time.monotonic())
-        self._sent.popleft()
-        return i
 
     def _advance(self, i: int) -> None:
         """Runs a task until it has sent a request, needs a thread, or ends."""
@@ -92,29 +90,45 @@ class _Batch(Generic[T]):
             return
         try:
             if send := next(self._tasks[i]):
-                self._sent.append((i, send(), time.monotonic() + PROMPT))
+                self._calls[i] = send()
+                self._sent.append((i, time.monotonic() + PROMPT))
             else:
                 self._blocked.append(i)
         except StopIteration as end:
-            self._outcomes[i] = end.value
+            self._end(i, end.value)
         except Exception as error:
             self._fail(i, error)
 
-    def _finish(self, i: int) -> None:
-        if self._stop_if_unwanted(i):
-            return
-        try:
-            self._outcomes[i] = run(self._tasks[i])
-        except Exception as error:
-            self._fail(i, error)
+    def _finish_blocked(self, blocked: collections.deque[int]) -> None:
+        """Runs tasks to their end, until there are no more. Several threads share the queue."""
+        while True:
+            try:
+                i = blocked.popleft()
+            except IndexError:
+                return
+            if not self._stop_if_unwanted(i):
+                try:
+                    self._end(i, run(self._tasks[i]))
+                except Exception as error:
+                    self._fail(i, error)
+
+    def _end(self, i: int, outcome: Outcome[T]) -> None:
+        self._outcomes[i] = outcome
+        self._calls.pop(i, None)
 
     def _fail(self, i: int, error: Exception) -> None:
-        self._outcomes[i] = error
+        self._end(i, error)
         if self._is_fatal(error):
             self._fatal.append(i)
 
     def _stop_if_unwanted(self, i: int) -> bool:
         is_unwanted = bool(self._fatal) and min(self._fatal) < i
         if is_unwanted:
-            self._tasks[i].close()
+            self._stop(i)
         return is_unwanted
+
+    def _stop(self, i: int) -> None:
+        call = self._calls.pop(i, None)
+        if call and self._has_effects:
+            call.wait(call.deadline - time.monotonic())
+        self._tasks[i].close()
