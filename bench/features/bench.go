@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"zeph/bench/internal/observe"
 	"zeph/internal/lab"
 	"zeph/internal/lab/stats"
 )
@@ -80,7 +81,9 @@ func (b *bench) runSurface(ctx context.Context, s surface, c *column) error {
 	}
 	for _, st := range s.steps {
 		if st.name != "" {
-			syscall.Sync() // so that no step pays for the previous one's writes
+			if err := b.settle(ctx); err != nil {
+				return fmt.Errorf("before %s: %w", st.name, err)
+			}
 		}
 		began, used := time.Now(), b.cpuTime()
 		if err := st.do(ctx, b); err != nil {
@@ -93,6 +96,19 @@ func (b *bench) runSurface(ctx context.Context, s surface, c *column) error {
 		}
 	}
 	return nil
+}
+
+// settle waits for the work that earlier steps have left behind, such as dirty pages and the removal of a pool, so that
+// the next step does not pay for it.
+func (b *bench) settle(ctx context.Context) error {
+	const window = 200 * time.Millisecond
+	syscall.Sync()
+	last := time.Duration(-1 << 62)
+	return observe.Poller{Every: window, Timeout: 10 * time.Minute}.Until(ctx, "idle servers", func(context.Context) (bool, error) {
+		before := last
+		last = b.cpuTime()
+		return last-before < window/5, nil
+	})
 }
 
 // cpuTime returns the CPU time that this process, its finished commands and the servers have used.
