@@ -2,7 +2,9 @@
 from __future__ import annotations
 
 import threading
+import time
 import unittest
+from typing import Any
 from unittest import mock
 
 from zeph import _tasks
@@ -10,6 +12,7 @@ from zeph._request import Request
 from zeph._session import Call
 from zeph._tasks import Task, blocking, run, run_all
 from zeph._wire import Type
+from zeph._workers import Team
 
 
 def always(_: Exception) -> bool:
@@ -83,6 +86,41 @@ class TestTasks(unittest.TestCase):
                     mock.patch.object(_tasks, "time", mock.Mock(monotonic=lambda: 100)):
                 run_all([blocking(fail), write(call)], always, has_effects)
             self.assertEqual([mock.call(wait) for wait in waits], call.wait.mock_calls)
+
+    def test_an_interrupt_waits_only_briefly_for_a_write(self) -> None:
+        call = mock.Mock(deadline=130)
+        call.wait.side_effect = [KeyboardInterrupt, False]
+        with mock.patch.object(_tasks, "time", mock.Mock(monotonic=lambda: 100)), self.assertRaises(KeyboardInterrupt):
+            run_all([(send for send in [lambda: call])], always, True)
+        self.assertEqual([mock.call(_tasks.PROMPT)] * 2, call.wait.mock_calls)
+
+    def test_an_interrupt_reaches_a_task_that_retries_in_a_thread(self) -> None:
+        both = threading.Barrier(2, timeout=60)
+
+        def interrupt() -> None:
+            both.wait()
+            raise KeyboardInterrupt
+
+        def retry() -> None:
+            request = Request(1, True, time.monotonic() + 60)
+            both.wait()
+            try:
+                while True:
+                    request.pause()
+            except KeyboardInterrupt:
+                request.pause()     # a cleanup is not interrupted again
+                self.events.append("interrupted")
+
+        submit = Team.submit
+
+        def submit_and_interrupt(team: Team, *args: Any) -> Any:
+            submit(team, *args)
+            return mock.Mock(result=interrupt)
+
+        with mock.patch.object(_tasks, "PROMPT", 0), mock.patch.object(Team, "submit", submit_and_interrupt), \
+                self.assertRaises(KeyboardInterrupt):
+            run_all([blocking(retry)], always, True)
+        self.assertEqual(["interrupted"], self.events)
 
     def test_waiting_for_a_thread_does_not_count_against_the_timeout(self) -> None:
         request = Request(1, False, deadline=30)

@@ -16,7 +16,7 @@
 - get gives a file no wider permissions than the mode that zeph put or zeph sync has stored. put stores no mode.
 - A recursive call lists once, so walk does not show what changes while it runs. Nothing is cached between calls.
 - cat, cat_ranges, get, put, copy, mv and rm handle up to 512 small files at a time, and report to a callback after
-  each batch. If one fails, or the callback raises an exception, the rest of its batch may have been handled.
+  each batch. If one fails, or the callback or Ctrl-C raises an exception, the rest of its batch may have been handled.
 - Append mode and blockcache:: are not supported, and fsspec's cache options have no effect.
 """
 from __future__ import annotations

@@ -33,6 +33,7 @@ from zeph._progress import Motion, Progress
 from zeph._session import Answer, Call, Lost, Refused, Sender, Session
 from zeph._window import LARGE, Window
 from zeph._wire import Class, Malformed, Type
+from zeph._workers import check_interrupt
 
 # Seconds for a daemon to reply to the hello; with thousands of clients, new connections queue up.
 HELLO_TIMEOUT = 10.0
@@ -162,6 +163,7 @@ class Network:
             self._wake_up()     # in case the caller that was about to do so has been interrupted
             progress = Progress(self._links, self._window, to, call)
             while not self._wait(call, min(until, call.sign + silence, look, listen)):
+                check_interrupt()
                 if call.heard_of_move and time.monotonic() < min(until, call.sign + silence, look):
                     if progress.is_stalled() and call.heard_of_move():
                         call.is_misdirected = True

@@ -16,6 +16,7 @@ from zeph._session import Answer, Call, Lost, Refused, Session
 from zeph._tasks import Task
 from zeph._tickets import Tickets
 from zeph._wire import Code, Type, Version
+from zeph._workers import check_interrupt
 
 LEAST_PAUSE, MOST_PAUSE = 0.02, 0.5     # seconds before a retry
 TELL_AFTER = 5.0                        # seconds before a waiting request is logged, and between such log lines
@@ -80,6 +81,7 @@ class Request:
         pause = min(LEAST_PAUSE * 2 ** min(self._tries, 10), MOST_PAUSE)
         self._tries += 1
         time.sleep(max(0.0, min(pause, self.deadline - time.monotonic())))
+        check_interrupt()
         if time.monotonic() >= self.deadline:
             raise self._late()
         self.waits(self.last)

@@ -12,11 +12,12 @@ for any, and leaves the tasks that yield None to threads, so that they do not ho
 from __future__ import annotations
 
 import collections
+import math
 import time
 from typing import Callable, Generator, Generic, Optional, Sequence, TypeVar, Union
 
 from zeph._session import Call
-from zeph._workers import Team
+from zeph._workers import Team, interrupted_when
 
 PROMPT = 1.0    # seconds that run_all waits for a reply, before the task has to wait for it in a thread
 THREADS = 16
@@ -45,9 +46,9 @@ def blocking(call: Callable[[], T]) -> Task[T]:
 def run_all(tasks: Sequence[Task[T]], is_fatal: Callable[[Exception], bool], has_effects: bool) -> list[Outcome[T]]:
     """Runs tasks concurrently, and returns the result or the error of each.
 
-    The tasks after one with a fatal error may be stopped where they yield, and their outcome is then None. A
-    KeyboardInterrupt stops all tasks that way. If they have effects, their requests in flight are awaited first, so
-    that none takes effect after whatever the caller does next.
+    The tasks after one with a fatal error may be stopped where they yield, and their outcome is then None. If they have
+    effects, their requests in flight are awaited first. A KeyboardInterrupt stops all tasks, and waits for those
+    requests only briefly. No task with effects outlives the call, because a retry could undo the caller's next call.
     """
     return _Batch(tasks, is_fatal, has_effects).run()
 
@@ -61,7 +62,8 @@ class _Batch(Generic[T]):
         self._fatal: list[int] = []     # the tasks that have failed fatally; append is atomic
         self._calls: dict[int, Call] = {}   # the last request that each unfinished task has sent ahead
         self._sent: collections.deque[tuple[int, float]] = collections.deque()  # with the time that the reply is due
-        self._blocked: list[int] = []   # the tasks that need a thread
+        self._blocked: collections.deque[int] = collections.deque()     # the tasks that need a thread
+        self._give_up_at = math.inf     # when to stop waiting for requests after an interrupt
 
     def run(self) -> list[Outcome[T]]:
         team = Team(THREADS)
@@ -69,18 +71,20 @@ class _Batch(Generic[T]):
             for i in range(len(self._tasks)):
                 self._advance(i)
             while self._sent:
-                i, due = self._sent.popleft()
+                i, due = self._sent[0]
                 self._calls[i].wait(due - time.monotonic())
+                self._sent.popleft()
                 self._advance(i)
-            blocked = collections.deque(sorted(self._blocked))
-            for future in [team.submit(self._finish_blocked, blocked) for _ in range(min(THREADS, len(blocked)))]:
+            self._blocked = collections.deque(sorted(self._blocked))
+            for future in [team.submit(self._finish_blocked) for _ in range(min(THREADS, len(self._blocked)))]:
                 future.result()
         except BaseException:
+            self._give_up_at = time.monotonic() + PROMPT
             self._fatal.append(-1)
+            self._blocked.extend(i for i, _ in self._sent)
+            self._finish_blocked()  # stops them
             if self._has_effects:
                 team.stop()
-                for i in list(self._calls):
-                    self._stop(i)
             raise
         return self._outcomes
 
@@ -99,16 +103,17 @@ class _Batch(Generic[T]):
         except Exception as error:
             self._fail(i, error)
 
-    def _finish_blocked(self, blocked: collections.deque[int]) -> None:
+    def _finish_blocked(self) -> None:
         """Runs tasks to their end, until there are no more. Several threads share the queue."""
         while True:
             try:
-                i = blocked.popleft()
+                i = self._blocked.popleft()
             except IndexError:
                 return
             if not self._stop_if_unwanted(i):
                 try:
-                    self._end(i, run(self._tasks[i]))
+                    with interrupted_when(lambda: time.monotonic() >= self._give_up_at):
+                        self._end(i, run(self._tasks[i]))
                 except Exception as error:
                     self._fail(i, error)
 
@@ -130,5 +135,5 @@ class _Batch(Generic[T]):
     def _stop(self, i: int) -> None:
         call = self._calls.pop(i, None)
         if call and self._has_effects:
-            call.wait(call.deadline - time.monotonic())
+            call.wait(min(call.deadline, self._give_up_at) - time.monotonic())
         self._tasks[i].close()

@@ -11,12 +11,33 @@ import sys
 import threading
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future, wait
-from typing import Any, TypeVar
+from contextvars import ContextVar
+from typing import Any, Optional, TypeVar
 
 from zeph import _green
 
 A = TypeVar("A")
 T = TypeVar("T")
+
+_is_interrupted: ContextVar[Optional[Callable[[], bool]]] = ContextVar("zeph_is_interrupted", default=None)
+
+
+@contextlib.contextmanager
+def interrupted_when(condition: Callable[[], bool]) -> Iterator[None]:
+    """Passes Ctrl-C on to the code in the block, because Python raises it only in the main thread."""
+    token = _is_interrupted.set(condition)
+    try:
+        yield
+    finally:
+        _is_interrupted.reset(token)
+
+
+def check_interrupt() -> None:
+    """Raises KeyboardInterrupt if the condition of interrupted_when holds. It does so once, so that cleanups can run."""
+    condition = _is_interrupted.get()
+    if condition and condition():
+        _is_interrupted.set(None)
+        raise KeyboardInterrupt
 
 
 class Workers:
