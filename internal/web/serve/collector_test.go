@@ -2,6 +2,7 @@ package serve
 
 import (
 	"context"
+	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -46,6 +47,26 @@ func TestPollsWriteNothing(t *testing.T) {
 		time.Sleep(time.Second)
 		if state, _ := c.ask(t.Context(), false); state.Err == nil {
 			t.Error("a poll succeeded a second after the quorum was lost")
+		}
+	})
+}
+
+func TestPutsTriggerNoPoll(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s, err := New(Config{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		pool := zephtest.Start(t, 1, 1).Pool("demo")
+		for range maxLines + 1 {
+			q := &objectRequest{w: httptest.NewRecorder(), r: httptest.NewRequest("POST", "/", nil), pool: pool, name: "a"}
+			if _, err := putObject(t.Context(), s, q); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if polls, lines := len(s.collector.wake), len(s.feed.lines); polls != 0 || lines != maxLines {
+			t.Errorf("%d polls and %d log lines, want 0 and %d", polls, lines, maxLines)
 		}
 	})
 }

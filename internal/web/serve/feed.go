@@ -87,10 +87,7 @@ func (f *feed) add(frame view.Frame, hidden *redaction, now time.Time) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, line := range frame.Log {
-		f.lines = append(f.lines, fromCluster(line))
-	}
-	if n := len(f.lines) - maxLines; n > 0 {
-		f.lines, f.gone = slices.Delete(f.lines, 0, n), f.gone+uint64(n)
+		f.appendLine(fromCluster(line))
 	}
 	frame.Log = nil
 	before := f.newest
@@ -142,7 +139,14 @@ func (f *feed) isGap(now time.Time) bool {
 func (f *feed) say(line logLine) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.lines = append(f.lines, line)
+	f.appendLine(line)
+}
+
+// appendLine appends a log line, and drops the oldest if there are too many. The caller must hold the lock.
+func (f *feed) appendLine(line logLine) {
+	if f.lines = append(f.lines, line); len(f.lines) > maxLines {
+		f.lines, f.gone = f.lines[1:], f.gone+1
+	}
 }
 
 // sinceWhole returns the number of frames after the newest complete one.

@@ -281,7 +281,8 @@ func putObject(ctx context.Context, s *Server, q *objectRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.actions.tellOwner(fmt.Sprintf("put %q (%d bytes) into pool %s", q.name, info.Size, q.pool.Name()))
+	// Unlike tellOwner, this triggers no poll, which would cost more than the put.
+	s.feed.say(logLine{LogLine: stepLine(fmt.Sprintf("put %q (%d bytes) into pool %s", q.name, info.Size, q.pool.Name()))})
 	return map[string]any{"object": storedObject(info)}, nil
 }
 
