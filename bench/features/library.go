@@ -49,8 +49,8 @@ var librarySteps = []step{
 	{"", emptyPool},
 }
 
-// libraryWorkers is how many calls of the Go library are in flight.
-const libraryWorkers = 64
+// libraryWorkers is how many calls of the Go library are in flight, which is as many as the command line uses.
+const libraryWorkers = 512
 
 func withPool(do func(context.Context, *bench, client.Pool) error) func(context.Context, *bench) error {
 	return func(ctx context.Context, b *bench) error {
