@@ -9,10 +9,11 @@ from unittest import mock
 
 from zeph import _tasks
 from zeph._request import Request
+from zeph._retry import Retries
 from zeph._session import Call
 from zeph._tasks import Task, blocking, run, run_all
 from zeph._wire import Type
-from zeph._workers import Team
+from zeph._workers import Team, interrupted_when
 
 
 def always(_: Exception) -> bool:
@@ -80,12 +81,13 @@ class TestTasks(unittest.TestCase):
             yield lambda: call
             yield None
 
-        for has_effects, waits in (True, [0, 30]), (False, [0]):
+        for has_effects, waits in (True, 4), (False, 1):
             call = mock.Mock(deadline=130)
+            call.wait.side_effect = [False, False, False, True]
             with mock.patch.object(_tasks, "PROMPT", 0), mock.patch.object(_tasks, "THREADS", 1), \
                     mock.patch.object(_tasks, "time", mock.Mock(monotonic=lambda: 100)):
                 run_all([blocking(fail), write(call)], always, has_effects)
-            self.assertEqual([mock.call(wait) for wait in waits], call.wait.mock_calls)
+            self.assertEqual(waits, call.wait.call_count)
 
     def test_an_interrupt_waits_only_briefly_for_a_write(self) -> None:
         call = mock.Mock(deadline=130)
@@ -121,6 +123,17 @@ class TestTasks(unittest.TestCase):
                 self.assertRaises(KeyboardInterrupt):
             run_all([blocking(retry)], always, True)
         self.assertEqual(["interrupted"], self.events)
+
+    def test_an_interrupt_stops_the_rest_if_no_thread_can_be_started(self) -> None:
+        tasks = [blocking(mock.Mock(side_effect=KeyboardInterrupt)), blocking(lambda: self.events.append("ran"))]
+        with mock.patch("threading.Thread.start", side_effect=RuntimeError), self.assertRaises(KeyboardInterrupt):
+            run_all(tasks, always, True)
+        self.assertEqual([], self.events)
+
+    def test_an_interrupt_reaches_nested_threads_and_retries_of_conflicts(self) -> None:
+        with interrupted_when(lambda: True):
+            future = Team(2).submit(Retries(30).pause)
+        self.assertIsInstance(future.exception(), KeyboardInterrupt)
 
     def test_waiting_for_a_thread_does_not_count_against_the_timeout(self) -> None:
         request = Request(1, False, deadline=30)

@@ -4,6 +4,7 @@ from __future__ import annotations
 import random
 import time
 
+from zeph._workers import check_interrupt
 from zeph.errors import Changed, Damaged, Error, Exists, Mismatch, NoPool, NotFound, TryAgain
 
 _LONGEST_PAUSE = 0.25
@@ -51,3 +52,4 @@ class Retries:
         if self._conflicts >= _MIN_TRIES and time.monotonic() - self._since >= self._timeout:
             raise kind(f"other clients kept changing the object (conflicts: {self._conflicts})")
         time.sleep(random.uniform(0, min(0.001 * 2 ** min(self._conflicts, 10), _LONGEST_PAUSE)))
+        check_interrupt()

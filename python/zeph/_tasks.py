@@ -79,14 +79,17 @@ class _Batch(Generic[T]):
             for future in [team.submit(self._finish_blocked) for _ in range(min(THREADS, len(self._blocked)))]:
                 future.result()
         except BaseException:
-            self._give_up_at = time.monotonic() + PROMPT
-            self._fatal.append(-1)
+            self._interrupt()
             self._blocked.extend(i for i, _ in self._sent)
             self._finish_blocked()  # stops them
             if self._has_effects:
                 team.stop()
             raise
         return self._outcomes
+
+    def _interrupt(self) -> None:
+        self._give_up_at = min(self._give_up_at, time.monotonic() + PROMPT)
+        self._fatal.append(-1)
 
     def _advance(self, i: int) -> None:
         """Runs a task until it has sent a request, needs a thread, or ends."""
@@ -116,6 +119,9 @@ class _Batch(Generic[T]):
                         self._end(i, run(self._tasks[i]))
                 except Exception as error:
                     self._fail(i, error)
+                except BaseException:   # Ctrl-C lands here under gevent, or if no thread could be started
+                    self._interrupt()
+                    raise
 
     def _end(self, i: int, outcome: Outcome[T]) -> None:
         self._outcomes[i] = outcome
@@ -134,6 +140,8 @@ class _Batch(Generic[T]):
 
     def _stop(self, i: int) -> None:
         call = self._calls.pop(i, None)
-        if call and self._has_effects:
-            call.wait(min(call.deadline, self._give_up_at) - time.monotonic())
+        while call and self._has_effects:   # in short waits, to notice an interrupt
+            left = min(call.deadline, self._give_up_at) - time.monotonic()
+            if call.wait(min(left, PROMPT)) or left <= PROMPT:
+                break
         self._tasks[i].close()

@@ -23,7 +23,7 @@ _is_interrupted: ContextVar[Optional[Callable[[], bool]]] = ContextVar("zeph_is_
 
 
 @contextlib.contextmanager
-def interrupted_when(condition: Callable[[], bool]) -> Iterator[None]:
+def interrupted_when(condition: Optional[Callable[[], bool]]) -> Iterator[None]:
     """Passes Ctrl-C on to the code in the block, because Python raises it only in the main thread."""
     token = _is_interrupted.set(condition)
     try:
@@ -106,11 +106,13 @@ class Team:
     def submit(self, function: Callable[..., T], *args: Any) -> Future[T]:
         """Starts a call, or queues it if all threads are busy."""
         future: Future[T] = Future()
+        is_interrupted = _is_interrupted.get()
 
         def job() -> None:
             if future.set_running_or_notify_cancel():
                 try:
-                    future.set_result(function(*args))
+                    with interrupted_when(is_interrupted):
+                        future.set_result(function(*args))
                 except BaseException as error:
                     future.set_exception(error)
 
