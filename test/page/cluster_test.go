@@ -49,13 +49,14 @@ func TestOtherCluster(t *testing.T) {
 	admin("chaos", "heal")
 	p.settles(6, 32)
 
-	p.push("#raft")
+	openRaft(p)
 	old := p.leaderOtherThan("none")
 	admin("chaos", "pause", "mon."+old)
 	p.leaderOtherThan(old)
 	admin("chaos", "heal")
 	p.hasRole(old, "follower")
 	showsTwoLeaders(p, old)
+	unfixRaft(p)
 	p.activate(button("#raftview", "Back to the map"))
 
 	admin("chaos", "kill", "mon.b", "mon.c")

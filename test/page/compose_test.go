@@ -271,7 +271,7 @@ func exportClicks(_ *compose, p *tab) {
 
 // raftUnderCompose partitions the leader with the Raft view's button, and pauses its successor by command.
 func raftUnderCompose(c *compose, p *tab) {
-	p.push("#raft")
+	openRaft(p)
 	first := p.leaderOtherThan("none")
 	p.activate(isCurrent + " && " + button(monCard(first), "Cut its links"))
 	p.leaderOtherThan(first)
@@ -287,6 +287,7 @@ func raftUnderCompose(c *compose, p *tab) {
 	c.run("zeph chaos heal mon." + second)
 	p.hasRole(second, "follower")
 	showsTwoLeaders(p, second)
+	unfixRaft(p)
 	p.activate(button("#raftview", "Back to the map"))
 }
 

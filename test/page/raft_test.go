@@ -29,8 +29,8 @@ func (p *tab) leaderOtherThan(mon string) string {
 	return eval[string](p, `leader`)
 }
 
-// interceptRaft is run in every page of the test. It keeps the newest reply of api/raft in raftReply, or replies with
-// what fixRaft has stored, which survives a reload.
+// interceptRaft is a script that keeps the newest reply of api/raft in raftReply, or replies with what fixRaft has
+// stored, which survives a reload.
 const interceptRaft = `{
 	const original = fetch
 	window.fixedPolls = 0
@@ -45,6 +45,13 @@ const interceptRaft = `{
 		return response
 	}
 }`
+
+// openRaft opens the Raft view, and intercepts its polls until the page is reloaded.
+func openRaft(p *tab) {
+	p.t.Helper()
+	eval[bool](p, interceptRaft+"; true")
+	p.push("#raft")
+}
 
 // fixRaft makes the view show one reply until unfixRaft. Real replies differ from poll to poll, because the order of
 // steps that the records can establish depends on how fast the monitors reply.
@@ -88,7 +95,7 @@ func leadersAtWin(p *tab, story raftview.Story, want ...string) {
 
 // showsTwoLeaders steps through the election that has replaced a paused leader, once that one is a follower. A busy
 // machine causes further elections, may have deposed the leader before it was paused, and blurs the order of steps. Two
-// made-up elections therefore cover both outcomes. The view stays fixed afterwards.
+// made-up elections therefore cover both outcomes. The polls must be intercepted, and the view stays fixed afterwards.
 func showsTwoLeaders(p *tab, old string) {
 	p.t.Helper()
 	p.wait(`window.raftReply?.mons.every(m => m.state) && (window.wholeReply = raftReply)`)
