@@ -81,13 +81,14 @@ class TestTasks(unittest.TestCase):
             yield lambda: call
             yield None
 
-        for has_effects, waits in (True, 4), (False, 1):
-            call = mock.Mock(deadline=130)
-            call.wait.side_effect = [False, False, False, True]
-            with mock.patch.object(_tasks, "PROMPT", 0), mock.patch.object(_tasks, "THREADS", 1), \
-                    mock.patch.object(_tasks, "time", mock.Mock(monotonic=lambda: 100)):
+        waits: list[float] = []
+        for has_effects, expected in (True, [1, 1, 1, 0.5]), (False, [1]):
+            waits.clear()
+            call = mock.Mock(deadline=3.5, wait=waits.append)   # it gets no reply, and time passes only while it waits
+            with mock.patch.object(_tasks, "PROMPT", 1), mock.patch.object(_tasks, "THREADS", 1), \
+                    mock.patch.object(_tasks, "time", mock.Mock(monotonic=lambda: sum(waits))):
                 run_all([blocking(fail), write(call)], always, has_effects)
-            self.assertEqual(waits, call.wait.call_count)
+            self.assertEqual(expected, waits)
 
     def test_an_interrupt_waits_only_briefly_for_a_write(self) -> None:
         call = mock.Mock(deadline=130)
