@@ -61,6 +61,16 @@ class Case(unittest.TestCase):
     def interrupt(self) -> None:
         raise self.error
 
+    def interrupt_beside(self, background: Callable[[], Any]) -> None:
+        """Interrupts the main task of asyncio.run, which then cancels a background task."""
+        async def main() -> None:
+            task = asyncio.create_task(background())
+            await asyncio.sleep(0)
+            self.assertFalse(task.done())
+            self.interrupt()
+
+        asyncio.run(main())
+
     @contextlib.contextmanager
     def leaves(self, content: bytes) -> Iterator[None]:
         """Checks that a block raises self.error unchanged, and what the object then contains."""
@@ -191,6 +201,14 @@ class FailedBlocks(Case):
             asyncio.run(write(make(), "success"))
             self.assertEqual(b"new", self.pool.get("a"))
 
+    def test_a_block_in_a_task_that_asyncio_run_cancels(self) -> None:
+        async def record() -> None:
+            with self.text():
+                await asyncio.Event().wait()
+
+        with self.leaves(b"old"):
+            self.interrupt_beside(record)
+
     def test_a_flush_does_not_hide_an_interrupted_write(self) -> None:
         with self.leaves(b"old"), contextlib.closing(self.raw()) as raw, gzip.open(raw, "wb", 0) as file:
             with mock.patch("zeph._writer.Upload.write", side_effect=self.error):
@@ -226,6 +244,22 @@ class DeliberateCloses(Case):
                 self.interrupt()
             finally:
                 file.close()
+
+    def test_in_a_task_that_asyncio_run_cancels(self) -> None:
+        async def by_finally() -> None:
+            file = self.text()
+            try:
+                await asyncio.Event().wait()
+            finally:
+                file.close()
+
+        async def by_with() -> None:
+            with self.text(), contextlib.suppress(asyncio.CancelledError):
+                await asyncio.Event().wait()
+
+        for record in by_finally, by_with:
+            with self.subTest(record.__name__), self.leaves(b"new"):
+                self.interrupt_beside(record)
 
     def test_a_block_that_ends_normally_inside_a_handler(self) -> None:
         for is_open in False, True:

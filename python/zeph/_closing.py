@@ -76,10 +76,12 @@ def _causes() -> Iterator[tuple[FrameType, Cause]]:
     """Yields the frames that explain a close, from the innermost to the outermost."""
     error = sys.exc_info()[1]
     caught = error.__traceback__ if error is not None else None     # starts at the last frame that has caught it
-    frame: FrameType | None = sys._getframe(1)
+    callee = sys._getframe(1)
+    frame: FrameType | None = callee
     while frame:
         if _is_unwinding(frame):
-            yield frame, Cause.FAILURE
+            if not _is_ending_tasks(callee):
+                yield frame, Cause.FAILURE
         elif frame.f_code.co_name == "__del__":
             yield frame, Cause.FINALIZER
         elif frame.f_code in _EXIT_STACKS:
@@ -95,7 +97,15 @@ def _causes() -> Iterator[tuple[FrameType, Cause]]:
                 # Handlers come after the line that has failed, so this frame is back at a with statement that ends
                 # normally. It is a generator under contextlib.contextmanager, and has suppressed its caller's error.
                 yield frame, Cause.REQUEST
-        frame = frame.f_back
+        callee, frame = frame, frame.f_back
+
+
+def _is_ending_tasks(exit_method: FrameType) -> bool:
+    """Reports whether an __exit__ method is that of asyncio's Runner, which asyncio.run uses.
+
+    It cancels the remaining tasks and runs them to their end. Their own frames show why they close a file.
+    """
+    return exit_method.f_globals.get("__name__") == "asyncio.runners"
 
 
 def _is_unwinding(frame: FrameType) -> bool:
