@@ -36,7 +36,9 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 		c.fail(a, err)
 		return
 	}
-	if withhold {
+	// Monitors get their maps from the log, and ask only to compare them (see compareState). Sending the changes back
+	// would hold up the leader's heartbeats on a slow link.
+	if withhold || a.entity.Kind() == wire.Mon {
 		r.Changes = nil
 	}
 	r.Monmap = c.monmap(ask.Mons)

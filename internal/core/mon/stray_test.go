@@ -31,3 +31,18 @@ func TestWhichClaimedMonitorsGiveWay(t *testing.T) {
 		}
 	}
 }
+
+// The leader compares at the epoch that a monitor has last reported, which is outdated if that monitor is catching up.
+func TestComparisonGetsNoChanges(t *testing.T) {
+	t.Parallel()
+	w := leadingWorld(t)
+	if err := w.do([]string{"boot", "osd.0"}); err != nil {
+		t.Fatal(err)
+	}
+	ask := &wire.GetMaps{After: w.mons["a"].core.st.Epoch() - 1}
+	for asker, want := range map[string]string{"client.x": " 1 changes", "mon.b": " 0 changes"} {
+		if reply := w.from(t, asker, wire.TypeGetMaps, ask); !strings.Contains(reply, want) {
+			t.Errorf("%s gets %q, want%s", asker, reply, want)
+		}
+	}
+}
