@@ -27,3 +27,25 @@ seconds: 32`, sides))
 		}
 	}
 }
+
+// TestSilentOSDIsMarkedDownWithRareBeacons cuts one OSD off from the monitors, so no peer reports it. The gaps between
+// the other OSDs' beacons must not look like a partition of the leader.
+func TestSilentOSDIsMarkedDownWithRareBeacons(t *testing.T) {
+	t.Parallel()
+	for _, interval := range []string{"1s", "6s", "8s"} {
+		s, err := scenario.Parse(interval, fmt.Appendf(nil, `
+cluster: {osds: 6, hosts: 3, pg_num: 2}
+settings: {osd_beacon_interval: %s}
+workload: {writers: 1, readers: 0, think: 2s}
+steps: [{at: 3s, do: cut, on: osd.1, from: all mons, for: 20s}]
+seconds: 25`, interval))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for seed := range uint64(3) {
+			if r := mustPass(t, Options{Seed: seed + 1, Scenario: s, Quiet: true}); len(r.MarkedDown) == 0 {
+				t.Errorf("beacons every %s, seed %d: no OSD was marked down", interval, seed+1)
+			}
+		}
+	}
+}

@@ -88,6 +88,7 @@ func (s *State) softSettings() softstate.Settings {
 		Grace:           s.duration(graceSetting, "osd"),
 		AdjustGrace:     s.isTrue("mon_osd_adjust_heartbeat_grace"),
 		ReportTimeout:   s.duration("mon_osd_report_timeout"),
+		BeaconInterval:  s.duration("osd_beacon_interval", "osd"),
 		MinUpRatio:      s.share("mon_osd_min_up_ratio"),
 		DownOutInterval: s.duration("mon_osd_down_out_interval"),
 		MaxAutoOutRatio: s.share("mon_osd_max_auto_out_ratio"),

@@ -2,6 +2,7 @@ package softstate
 
 import (
 	"fmt"
+	"time"
 
 	"zeph/internal/text/units"
 	"zeph/pkg/osdmap"
@@ -23,6 +24,13 @@ func (v *View) isSilent(id osdmap.OSDID) bool {
 	return s != nil && s.Up && v.Now.After(v.LastContact(s)+v.Settings.ReportTimeout)
 }
 
+// heardFor returns how long an OSD counts as heard after a beacon. That has to outlast the interval between beacons, with
+// a margin for late ones, or the leader would take itself for partitioned in each interval.
+func (v *View) heardFor() time.Duration {
+	timeout, interval := v.Settings.ReportTimeout, v.Settings.BeaconInterval
+	return min(timeout, max(timeout/2, interval+interval/4))
+}
+
 // hearsTooFew reports whether the leader hears from too few OSDs to tell their failure from its own partition. The
 // limit is the minimum ratio of Ceph's OSDMonitor::can_mark_down.
 //
@@ -35,7 +43,7 @@ func (v *View) hearsTooFew() (heard, all uint64, tooFew bool) {
 		if s == nil {
 			continue
 		}
-		sendsBeacons := o.Up && !v.Now.After(v.LastContact(s)+v.Settings.ReportTimeout/2)
+		sendsBeacons := o.Up && !v.Now.After(v.LastContact(s)+v.heardFor())
 		waitsToBoot := !o.Up && s.BootWaitReason(v.Now.Mono) != ""
 		if sendsBeacons || waitsToBoot {
 			heard++

@@ -62,6 +62,7 @@ type Settings struct {
 	Grace           time.Duration // osd_heartbeat_grace, for an OSD that has not flapped
 	AdjustGrace     bool          // mon_osd_adjust_heartbeat_grace
 	ReportTimeout   time.Duration // mon_osd_report_timeout
+	BeaconInterval  time.Duration // osd_beacon_interval
 	MinUpRatio      osdmap.Ratio  // mon_osd_min_up_ratio
 	MinReporters    int           // mon_osd_min_down_reporters
 	ReporterLevel   string        // mon_osd_reporter_subtree_level
