@@ -18,8 +18,10 @@
 //
 // A command after "$" must be on the page, and one after "$?" is only described there. "cd" sets its directory. In a
 // passage, each template action computes one number from the last command's JSON (see figureFuncs), and "…" skips text
-// within a table cell. After a change to the simulator or a core, this rewrites the numbers, but not what the text
-// concludes from them:
+// within a table cell. A command that starts with "go test" has no JSON, so the function "printed" finds numbers in its
+// output. A line such as "needs osdmaptool:ceph-base" names a program that the file requires, and its Debian package.
+//
+// After a change to the simulator or a core, this rewrites the numbers, but not what the text concludes from them:
 //
 //	go test ./internal/test/manual -run 'TestFigures$' -timeout 1h -update-figures
 //

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"text/template"
 
+	"zeph/internal/test/programs"
 	"zeph/internal/test/testenv"
 	"zeph/internal/text/shell"
 )
@@ -27,6 +29,9 @@ func TestFigures(t *testing.T) {
 	zeph := buildZeph(t)
 	for _, s := range studies(t) {
 		t.Run(s.name, func(t *testing.T) {
+			for _, need := range s.needs {
+				testenv.Program(t, need.program, need.debian)
+			}
 			var result any
 			for _, line := range s.lines {
 				if line.command != "" {
@@ -61,8 +66,12 @@ func oneLine(text string) string {
 
 type study struct {
 	name  string
+	needs []studyNeed
 	lines []studyLine
 }
+
+// studyNeed is a program that a study runs, with the Debian package that provides it.
+type studyNeed struct{ program, debian string }
 
 // studyLine is a command, or a passage with figures from the last command's result.
 type studyLine struct {
@@ -86,6 +95,9 @@ func studies(t *testing.T) (all []study) {
 		for line := range strings.Lines(string(text)) {
 			switch word, rest, _ := strings.Cut(strings.TrimSpace(line), " "); word {
 			case "", "#":
+			case "needs":
+				program, debian, _ := strings.Cut(rest, ":")
+				s.needs = append(s.needs, studyNeed{program, debian})
 			case "page":
 				at.page = rest
 			case "cd":
@@ -106,6 +118,9 @@ func studies(t *testing.T) (all []study) {
 var outFlag = regexp.MustCompile(`--out \S+`)
 
 func (l studyLine) run(t *testing.T, zeph string) (result any) {
+	if strings.HasPrefix(l.command, "go test ") {
+		return l.runGoTest(t, zeph)
+	}
 	dir := t.TempDir()
 	command := outFlag.ReplaceAllLiteralString(l.command, "--out "+shell.Quote(filepath.Join(dir, "study")))
 	file := filepath.Join(dir, "result.json")
@@ -117,6 +132,16 @@ func (l studyLine) run(t *testing.T, zeph string) (result any) {
 		t.Fatalf("%s: %v", l.command, err)
 	}
 	return result
+}
+
+// runGoTest returns the output of a command of the form "go test PACKAGE FLAGS".
+func (l studyLine) runGoTest(t *testing.T, zeph string) string {
+	programs.Reads(filepath.Join(root, l.dir, strings.Fields(l.command)[2]))
+	out, err := runLine(zeph, fmt.Sprintf("cd %s && %s -vet=off", l.dir, l.command))
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", l.command, err, out)
+	}
+	return out
 }
 
 func (l studyLine) text(t *testing.T) string {
@@ -193,8 +218,33 @@ func figureFuncs(result any) template.FuncMap {
 		"minus": func(a, b float64) float64 { return a - b },
 		"times": func(a, b float64) float64 { return a * b },
 		"n":     func(decimals int, x float64) string { return strconv.FormatFloat(x, 'f', decimals, 64) },
-		"e":     func(x float64) string { return strings.Replace(fmt.Sprintf("%.1e", x), "e-0", "e-", 1) },
+		"e":     scientific,
+		"eDown": func(x float64) string { return scientific(twoDigits(x, math.Floor)) },
+		"eUp":   func(x float64) string { return scientific(twoDigits(x, math.Ceil)) },
+
+		"printed": func(pattern string) (float64, error) { return printed(result.(string), pattern) },
+		"commas":  func(digits string) string { return lastThousand.ReplaceAllString(digits, "$1,$2") },
 	}
+}
+
+func scientific(x float64) string { return strings.Replace(fmt.Sprintf("%.1e", x), "e-0", "e-", 1) }
+
+// twoDigits rounds x to two significant digits. zeph durability rounds the ends of an interval outward.
+func twoDigits(x float64, round func(float64) float64) float64 {
+	unit := math.Pow(10, math.Floor(math.Log10(x))-1)
+	return round(x/unit) * unit
+}
+
+// lastThousand finds the place for the separator in a whole number below a million.
+var lastThousand = regexp.MustCompile(`^(\d{1,3})(\d{3})$`)
+
+// printed returns the number that the pattern's group captures in a test's output. The pattern must match once.
+func printed(output, pattern string) (float64, error) {
+	found := matches(regexp.MustCompile(pattern), output)
+	if len(found) != 1 {
+		return 0, fmt.Errorf("the pattern has %d matches in this output:\n%s", len(found), output)
+	}
+	return strconv.ParseFloat(found[0], 64)
 }
 
 // point returns the one point of a study that has all of the values.
