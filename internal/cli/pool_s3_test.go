@@ -85,6 +85,13 @@ func TestRollBackPoolOfBuckets(t *testing.T) {
 		t.Errorf("a rejected rollback has had an effect: %s", got)
 	}
 
+	// A namespace that is not a bucket belongs to another program. One that only the snapshot lists as a bucket does not.
+	run("xattr set s3/state k v -n app")
+	run("snap rollback -r s3 -n app monday --yes")
+	s.fails(cmdline.ExitFailed, "not found", "stat", "s3/state", "-n", "app")
+	run("omap rm s3/buckets photos")
+	s.fails(cmdline.ExitFailed, "belongs to an S3 gateway", "snap", "rollback", "-r", "s3", "-n", "photos", "monday", "--yes")
+
 	// Only the snapshot shows that this was a gateway's pool.
 	run("rm s3/runs")
 	s.fails(cmdline.ExitFailed, "belongs to an S3 gateway", "snap", "rollback", "-r", "s3", "monday", "--yes")

@@ -31,6 +31,19 @@ func IsHome(ctx context.Context, p client.Pool) (bool, error) {
 	return hasXattr(ctx, p, s3backup.Object, s3backup.AttrFormat)
 }
 
+// HasBucket reports whether the catalog of a gateway's pool, or of a snapshot of it, lists a bucket.
+func HasBucket(ctx context.Context, p client.Pool, name string) (bool, error) {
+	p, err := p.Namespace("")
+	if err != nil {
+		return false, err
+	}
+	_, err = p.GetOmap(ctx, Catalog, name)
+	if errors.Is(err, client.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
 func hasXattr(ctx context.Context, p client.Pool, object, name string) (bool, error) {
 	_, err := p.GetXattr(ctx, object, name)
 	if errors.Is(err, client.ErrNotFound) {
