@@ -136,6 +136,16 @@ def test_a_failed_block_behind_a_cache_keeps_the_object(fs, cache):
         stack.callback(write, "report")
         raise KeyError
     assert fs.cat("fs/a") == b"report"
+    with pytest.raises(KeyError), contextlib.ExitStack() as stack:
+        file = fsspec.open(f"{cache}::zeph://fs/a", "wb").open()
+        stack.callback(file.close)
+        file.write(b"half")
+        raise KeyError
+    assert fs.cat("fs/a") == b"report"
+    with pytest.raises(KeyError), contextlib.ExitStack() as stack:
+        stack.callback(FRAME.to_csv, f"{cache}::zeph://fs/a")
+        raise KeyError
+    assert fs.cat("fs/a") == FRAME.to_csv().encode()
 
 
 class Unwritable:

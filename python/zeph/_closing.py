@@ -63,9 +63,17 @@ def is_upload_of_failed_block() -> bool:
     while frame and not _is_unwinding(frame):
         if _package(frame) not in {"contextlib", "fsspec", "zeph", *_CLOSE_ON_ERROR}:
             return False    # the program's own code has asked for this upload
+        if _is_callback(frame) and frame.f_code.co_name != "close":
+            return False    # likewise, through ExitStack.callback
         is_cached |= frame.f_globals["__name__"] == "fsspec.implementations.cached"
         frame = frame.f_back
     return is_cached and frame is not None
+
+
+def _is_callback(frame: FrameType) -> bool:
+    """Reports whether a frame runs a function that was passed to ExitStack.callback."""
+    caller = frame.f_back
+    return caller is not None and _package(caller) == "contextlib" and caller.f_code.co_name == "_exit_wrapper"
 
 
 def _package(frame: FrameType) -> str:
