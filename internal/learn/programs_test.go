@@ -66,6 +66,10 @@ func placeBy(way string) {
 		}
 		objects = append(objects, number(words[1]))
 	}
+	if err := in.Err(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
 	sorted, firstSeen := slices.Compact(slices.Sorted(slices.Values(objects))), make(map[uint32]uint32)
 	if way == "saved-table" {
 		firstSeen = savedTable(objects)

@@ -218,6 +218,9 @@ func start(t *testing.T, address *regexp.Regexp, program string, args ...string)
 			return m[1]
 		}
 	}
+	if err := lines.Err(); err != nil {
+		t.Fatalf("read the output of %s: %v\n%s", program, err, &printed)
+	}
 	t.Fatalf("%s has ended: %s", program, &printed)
 	return ""
 }

@@ -98,6 +98,9 @@ func killWriter(t *testing.T, dir string) (last, term uint64) {
 			_ = cmd.Process.Kill() // kill the process while it is writing further entries
 		}
 	}
+	if err := lines.Err(); err != nil {
+		t.Errorf("read the writer's output: %v", err)
+	}
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
 	return last, term
