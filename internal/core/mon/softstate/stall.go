@@ -75,8 +75,22 @@ func (v *View) obstacle(pg osdmap.PGID) Stall {
 		return flag("nobackfill")
 	case !recovers && v.Map.Has(osdmap.FlagNoRebalance) && !status.HasState(state, "undersized"):
 		return flag("norebalance")
+	case !recovers && slices.ContainsFunc(p.Blocked, v.Map.IsDown):
+		return v.comparisonStall(pg)
 	}
 	return Stall{}
+}
+
+// comparisonStall describes a backfill whose primary may have lost objects, and so waits for a former member that is
+// down (protocol 8.5).
+func (v *View) comparisonStall(pg osdmap.PGID) Stall {
+	down := slices.DeleteFunc(slices.Clone(v.PGs[pg].Blocked), func(id osdmap.OSDID) bool { return !v.Map.IsDown(id) })
+	names := status.OSDNames(down)
+	return Stall{
+		Why:     fmt.Sprintf("pg %v may have lost objects, and must first be compared with %s", pg, names),
+		Next:    "start " + names + "; " + Awaited.IfFailed(down...),
+		Command: Awaited.GiveUpCommand(down...),
+	}
 }
 
 // SpaceStall returns a Stall that describes recovery or backfill being blocked because the given OSDs are too full.

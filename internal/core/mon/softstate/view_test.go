@@ -181,6 +181,24 @@ func TestMovingStalls(t *testing.T) {
 	})
 }
 
+// An unsure primary backfills only after it has been compared with its former members, however long they stay down.
+func TestBackfillThatAwaitsADownOSDIsStalled(t *testing.T) {
+	awaiting := func(down ...osdmap.OSDID) func(*cluster) {
+		return func(c *cluster) {
+			c.Down(down...)
+			c.PGs[0].State, c.PGs[0].Blocked = "active+undersized+degraded+backfill_wait", []osdmap.OSDID{2}
+		}
+	}
+	run(t, func(v *softstate.View) softstate.Stall { return v.Stall(osdmap.PGID{Pool: 1}) }, []row[softstate.Stall]{
+		{"the OSD is up", awaiting(), softstate.Stall{}},
+		{"the OSD is down", awaiting(2), softstate.Stall{
+			Why:     "pg 1.0 may have lost objects, and must first be compared with osd.2",
+			Next:    "start osd.2; if the disk of osd.2 has failed, give up the writes that only it has: zeph osd lost 2 --yes",
+			Command: "zeph osd lost 2 --yes",
+		}},
+	})
+}
+
 func TestMovingLimit(t *testing.T) {
 	type result struct {
 		Limit   string
