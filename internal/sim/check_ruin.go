@@ -87,6 +87,7 @@ func (r *ruin) corruptAll() bool {
 	pool, _ := r.c.state().Map().Pool(key.Pool)
 	if pool.K == 0 && len(acting) > int(pool.MinSize) && r.chance(30) {
 		r.intact = pick(r.rand, acting...)
+		r.c.hold(r.intact) // the timer of an earlier fault may still be due to restart it
 		r.intact.Crash(false)
 	}
 	r.budget.isRuined = true
@@ -118,7 +119,7 @@ func (r *ruin) checkIsKept() {
 	if isKnown && r.await(r.operator.writeEvent(r.object, "", wire.Step{Op: wire.StepRemove})).Err == nil {
 		r.wrongData(noWayOut, r.object+" was given up, although "+r.intact.name+" has it intact")
 	}
-	r.c.restart(r.intact)
+	r.c.release(r.intact)
 }
 
 // followHealth lets the operator read health once, and returns what is still wrong.

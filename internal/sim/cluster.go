@@ -68,7 +68,7 @@ type Cluster struct {
 	stores []osdmap.UUID // UUID of each OSD's current disk, indexed by OSD id
 	gone   []bool        // whether each OSD must stay down, temporarily or permanently
 	barred []bool        // whether leaveTooFew is keeping each OSD down to test I/O below min_size
-	held   []*Node       // nodes stopped by a scenario step; only a step may restart them
+	held   []*Node       // nodes that must stay down until they are released; see hold
 	lost   int           // the OSD that was removed permanently, or -1
 
 	real *realMap // nil unless the scenario has a map
@@ -296,6 +296,12 @@ func (c *Cluster) hold(o *Node) {
 	if !slices.Contains(c.held, o) {
 		c.held = append(c.held, o)
 	}
+}
+
+// release restarts a node that hold has kept down.
+func (c *Cluster) release(o *Node) {
+	c.held = slices.DeleteFunc(c.held, func(h *Node) bool { return h == o })
+	c.restart(o)
 }
 
 // allExcept returns all OSDs and monitors except the given ones.

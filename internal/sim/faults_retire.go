@@ -92,8 +92,7 @@ func removeWhileAway(f *fault) {
 		f.replacePoolAndSnapshot()
 		f.outliveMaps(left, c.w.now+15*time.Second, func() {
 			for _, o := range away {
-				c.held = slices.DeleteFunc(c.held, func(h *Node) bool { return h == o })
-				c.restart(o)
+				c.release(o)
 				f.markIn(o)
 			}
 			f.retiring = false

@@ -183,15 +183,14 @@ func (st *stepper) injectOnce(s *scenario.Step) {
 	st.execute()
 }
 
-// release restarts a node that hold has kept down.
+// release restarts a node that hold has kept down, or the client that runs on it.
 func (st *stepper) release(o *Node) {
-	st.c.held = slices.DeleteFunc(st.c.held, func(h *Node) bool { return h == o })
 	for _, cl := range st.clients.all {
 		if cl.n == o {
 			cl.restart()
 		}
 	}
-	st.c.restart(o)
+	st.c.release(o)
 }
 
 // crash kills a process. If it is a client, the outcome of its in-flight operations becomes unknown.
