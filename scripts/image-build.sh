@@ -8,12 +8,16 @@ set -eu
 export CGO_ENABLED=0
 
 # Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and code that is off the data path
-# is compiled without inlining. That is the commands, except for the load driver of zeph bench; the libraries for
-# flags, charts, YAML and Protocol Buffers; and the package that sets up the S3 library's routes.
-not_inlined='zeph/internal/cli zeph/internal/backup zeph/internal/lab zeph/internal/learn
-	zeph/internal/core/cephreply github.com/spf13
-	gonum.org/v1/plot codeberg.org/go-pdf codeberg.org/go-latex golang.org/x/image github.com/goccy/go-yaml
-	google.golang.org/protobuf'
+# is compiled without inlining. That is the commands, except for the load driver of zeph bench; the daemons' start-up code
+# and tools; the web UI's server and the scenario parser; the libraries for flags, charts, YAML, Protocol Buffers and
+# login tokens; the package that sets up the S3 library's routes; and the libraries for compression and Kafka, which the
+# gateway imports but does not use.
+not_inlined='zeph/internal/cli zeph/internal/backup zeph/internal/lab zeph/internal/learn zeph/internal/core/cephreply
+	zeph/internal/run/mondaemon zeph/internal/run/osddaemon zeph/internal/run/salvage zeph/gateway/s3/internal/s3daemon
+	zeph/internal/web zeph/internal/view zeph/internal/sim/scenario
+	github.com/spf13 gonum.org/v1/plot codeberg.org/go-pdf codeberg.org/go-latex golang.org/x/image
+	github.com/goccy/go-yaml google.golang.org/protobuf github.com/go-jose
+	github.com/molecule-man/go-brrr github.com/klauspost/compress github.com/segmentio/kafka-go'
 
 run_go() {
 	verb=$1
