@@ -3,12 +3,14 @@
 package k8s
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
+	"os/exec"
 	"reflect"
 	"slices"
 	"strings"
@@ -105,35 +107,57 @@ func (s *suite) scaleDownCalledOff(t *testing.T) {
 	s.scaleDown(t)
 }
 
-func (s *suite) rollingUpgrade(t *testing.T) {
-	keys, old := s.secret(t, "mon"), s.pods(t, allComponents)
+// uploadUntilStopped starts an upload to one gateway, and keeps it in flight until that gateway has been asked to stop.
+// The object has the name of the pod.
+func (s *suite) uploadUntilStopped(t *testing.T, name, address string, data []byte) <-chan error {
+	words := line("kubectl logs --follow %s", name)
+	follow := exec.CommandContext(t.Context(), words[0], words[1:]...)
+	logs, err := follow.StdoutPipe()
+	check(t, err)
+	check(t, follow.Start())
+	t.Cleanup(func() { _ = follow.Wait() }) // it may have been killed
 
-	// This upload stays in flight until its gateway has been asked to stop.
-	data := content(0)
+	gateway := s.bucket
+	gateway.url = "http://" + address + ":9000/load"
 	body, upload := io.Pipe()
 	uploaded := make(chan error, 1)
 	go func() {
-		_, err := s.bucket.do(t.Context(), http.MethodPut, "slow", body, len(data))
+		_, err := gateway.do(t.Context(), http.MethodPut, name, body, len(data))
 		uploaded <- err
 	}()
-	_, err := upload.Write(data[:1<<20])
+	_, err = upload.Write(data[:1<<20])
 	check(t, err)
-	run(t, "helm upgrade zeph %s --reuse-values --set image.tag=new", chart)
-	run(t, "kubectl rollout status deploy/zeph-s3 --timeout %v", patience)
-	eventually(t, func() error {
-		for name, p := range s.pods(t, "s3") {
-			if _, isOld := old[name]; isOld && p.Metadata.DeletionTimestamp != "" {
-				if logs, err := try("", line("kubectl logs %s", name)...); err == nil && !strings.Contains(logs, "stop signal") {
-					return fmt.Errorf("%s has not been asked to stop", name)
-				}
+	go func() {
+		lines := bufio.NewScanner(logs)
+		for lines.Scan() {
+			if strings.Contains(lines.Text(), "stop signal") {
+				_, err := upload.Write(data[1<<20:])
+				upload.CloseWithError(err)
+				return
 			}
 		}
-		return nil
-	})
-	_, err = upload.Write(data[1<<20:])
-	check(t, errors.Join(err, upload.Close(), <-uploaded))
-	if got, err := s.bucket.get(t.Context(), "slow"); !bytes.Equal(got, data) {
-		t.Errorf("the slow upload has %d wrong bytes (error: %v)", len(got), err)
+		upload.CloseWithError(errors.Join(errors.New("the log ended without a stop signal"), lines.Err()))
+	}()
+	return uploaded
+}
+
+func (s *suite) rollingUpgrade(t *testing.T) {
+	keys, old := s.secret(t, "mon"), s.pods(t, allComponents)
+
+	data, uploads := content(0), map[string]<-chan error{}
+	for name, p := range s.pods(t, "s3") {
+		uploads[name] = s.uploadUntilStopped(t, name, p.Status.PodIP, data)
+	}
+	if len(uploads) != 2 {
+		t.Fatalf("there are %d gateways, want 2", len(uploads))
+	}
+	run(t, "helm upgrade zeph %s --reuse-values --set image.tag=new", chart)
+	run(t, "kubectl rollout status deploy/zeph-s3 --timeout %v", patience)
+	for name, uploaded := range uploads {
+		check(t, <-uploaded)
+		if got, err := s.bucket.get(t.Context(), name); !bytes.Equal(got, data) {
+			t.Errorf("the slow upload to %s has %d wrong bytes (error: %v)", name, len(got), err)
+		}
 	}
 
 	run(t, "kubectl rollout status statefulset zeph-mon zeph-osd --timeout %v", patience)
