@@ -8,10 +8,10 @@ set -eu
 export CGO_ENABLED=0
 
 # Two things make the image smaller: functions are aligned to 16 bytes instead of 32, and code that is off the data path
-# is compiled without inlining. That is the commands, except for the load driver of zeph bench; the daemons' start-up code
-# and tools; the web UI's server and the scenario parser; the libraries for flags, charts, YAML, Protocol Buffers and
-# login tokens; the package that sets up the S3 library's routes; and the libraries for compression and Kafka, which the
-# gateway imports but does not use.
+# is compiled without inlining. That is the commands, except for the load driver of zeph bench; the daemons' start-up
+# code and tools; the web UI's server and the scenario parser; the libraries for flags, charts, YAML, Protocol Buffers
+# and login tokens; the package that sets up the S3 library's routes; and the libraries for compression and Kafka, which
+# the gateway imports but does not use.
 not_inlined='zeph/internal/cli zeph/internal/backup zeph/internal/lab zeph/internal/learn zeph/internal/core/cephreply
 	zeph/internal/run/mondaemon zeph/internal/run/osddaemon zeph/internal/run/salvage zeph/gateway/s3/internal/s3daemon
 	zeph/internal/web zeph/internal/view zeph/internal/sim/scenario

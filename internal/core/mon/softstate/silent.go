@@ -24,8 +24,8 @@ func (v *View) isSilent(id osdmap.OSDID) bool {
 	return s != nil && s.Up && v.Now.After(v.LastContact(s)+v.Settings.ReportTimeout)
 }
 
-// heardFor returns how long an OSD counts as heard after a beacon. That has to outlast the interval between beacons, with
-// a margin for late ones, or the leader would take itself for partitioned in each interval.
+// heardFor returns how long an OSD counts as heard after a beacon. That has to outlast the interval between beacons,
+// with a margin for late ones, or the leader would take itself for partitioned in each interval.
 func (v *View) heardFor() time.Duration {
 	timeout, interval := v.Settings.ReportTimeout, v.Settings.BeaconInterval
 	return min(timeout, max(timeout/2, interval+interval/4))
