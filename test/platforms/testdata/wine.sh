@@ -35,8 +35,10 @@ lab() {
 	cp lab/zeph.* .
 }
 
+# The first program runs alone, because two that set up Wine at the same time can fail.
+prints windows/amd64 version
+
 # Wine's own processes exit when no program runs, and take seconds to start again. This keeps them until the script ends.
 exec 7> >(exec "$ZEPH_TEST_WINE" cmd >/dev/null 2>&1)
 # Closing the pipe is not enough, because those processes may have inherited it.
 trap 'kill $(jobs -p) 2>/dev/null || true; (printf "exit\r\n" >&7) || true' EXIT
-prints windows/amd64 version

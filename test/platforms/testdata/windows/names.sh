@@ -16,7 +16,7 @@ test ! -e NUL
 
 echo kept >in/victim
 cd in/side
-cp ../../zeph.yaml .
+cp ../../zeph.yaml ../../zeph.client.admin.keyring .
 odd=('..\victim' 'a\..\..\victim' "$(windows "$WALK/in/victim")" 'a\b' zeph.yaml:stream zeph.yaml. '.. ' nul Aux.txt 'why?')
 for name in "${odd[@]}"; do
 	echo odd | native put "demo/odd/$name" -
@@ -25,7 +25,7 @@ done
 echo good | native put demo/odd/good -
 rejects "failed: ${#odd[@]}" get -r demo/odd/ .
 rejects "failed: ${#odd[@]}" sync demo/odd .
-test "$(find .. -type f | sort | xargs)" = '../side/good ../side/zeph.yaml ../victim'
+test "$(find .. -type f | sort | xargs)" = '../side/good ../side/zeph.client.admin.keyring ../side/zeph.yaml ../victim'
 grep kept ../victim
 zeph get 'demo/odd/..\victim' chosen
 grep odd chosen
