@@ -44,10 +44,11 @@ func init() { defaultPageSize = 16384 }
 
 // unchanged lists the files and directories that must agree with the real kernel.
 var unchanged = []string{
-	"internal/disk/blockio/holes.go",        // has the numbers of SEEK_DATA and SEEK_HOLE
-	"internal/disk/blockio/punch_darwin.go", // see standIns
-	"internal/cli/localfile/output.go",      // follows /dev/stdout into /proc
-	"internal/test/testenv",                 // needs a directory that cannot be created
+	"internal/disk/blockio/holes.go",             // has the numbers of SEEK_DATA and SEEK_HOLE
+	"internal/disk/blockio/punch_darwin.go",      // see standIns
+	"internal/cli/localfile/output.go",           // follows /dev/stdout into /proc
+	"internal/cli/objectcmd/sync_ctime_linux.go", // sync_ctime_darwin.go reads fields that Linux does not have
+	"internal/test/testenv",                      // needs a directory that cannot be created
 	"test/as-macos",
 }
 
