@@ -98,7 +98,7 @@ WASM = -gcflags=all=-l -gcflags=runtime= -gcflags=internal/...=
 page: ## write the simulator with its web UI to dist/page/, for any web server
 	@rm -rf dist/page && mkdir -p dist/page
 	@GOOS=js GOARCH=wasm go build -trimpath -buildvcs=false $(WASM) -ldflags='-s -w' -o dist/page/play.wasm ./cmd/play
-	@go run ./scripts/wasm-segments dist/page/play.wasm
+	@go run ./scripts/wasm-shrink dist/page/play.wasm
 	@cp -R "$$(go env GOROOT)/lib/wasm/wasm_exec.js" internal/web/ui/static/* dist/page/
 	@go run ./cmd/play > dist/page/about.json
 	@echo "dist/page is ready; to look at it: python3 -m http.server -d dist/page"

@@ -35,8 +35,8 @@ func TestWasm(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	merge := exec.Command("go", "-C", "../..", "run", "./scripts/wasm-segments", program)
-	if out, err := merge.CombinedOutput(); err != nil {
+	shrink := exec.Command("go", "-C", "../..", "run", "./scripts/wasm-shrink", program)
+	if out, err := shrink.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if size := compressedSize(t, program); size > maxSize {

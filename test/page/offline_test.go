@@ -24,8 +24,8 @@ func serveStaticSite(t *testing.T) *httptest.Server {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	merge := exec.Command("go", "-C", "../..", "run", "./scripts/wasm-segments", program)
-	if out, err := merge.CombinedOutput(); err != nil {
+	shrink := exec.Command("go", "-C", "../..", "run", "./scripts/wasm-shrink", program)
+	if out, err := shrink.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	goroot, err := exec.Command("go", "env", "GOROOT").Output()
