@@ -8,7 +8,9 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -85,11 +87,26 @@ func (l *lab) pull() {
 		stop()
 		l.run("./zeph osd set norecover")
 		l.run("./zeph put data/dir in")
+		l.settleWrites()
 		stop = l.addFarOSD(true)
 	}, func() {
+		before := l.sent()
 		l.run("./zeph osd unset norecover")
 		l.awaitCleanWithout(0)
+		if pulled, want := l.sent()-before, *files**fileKiB<<10; pulled < float64(want) {
+			l.t.Errorf("the far OSD has pulled %.0f bytes, want at least %d", pulled, want)
+		}
 	})
+}
+
+// settleWrites settles the earlier writes to each PG, by writing to it again. An erasure-coded PG recovers unsettled
+// writes when it peers, even with norecover (23.10).
+func (l *lab) settleWrites() {
+	dir := l.t.TempDir()
+	for i := range 64 { // these names reach all PGs
+		check(l.t, os.WriteFile(filepath.Join(dir, strconv.Itoa(i)), nil, 0o600))
+	}
+	l.run("./zeph put data/empty %s", dir)
 }
 
 // traffic is what the link has carried during a transfer.
