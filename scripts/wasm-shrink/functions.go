@@ -43,7 +43,8 @@ func sortFunctions(module []byte) ([]byte, error) {
 			code := binary.AppendUvarint(nil, uint64(len(functions)))
 			for _, f := range functions {
 				c := copier{in: f.code, newIndex: newIndex}
-				if c.code(); !c.isDone() {
+				c.code()
+				if !c.isDone() {
 					return nil, false
 				}
 				code = appendSized(code, c.out)
