@@ -77,7 +77,10 @@ func (c *copier) element() {
 
 // code copies the code of a function.
 func (c *copier) code() {
-	c.each(func() { c.number(); c.bytes(1) }) // the number of local variables of each type
+	c.each(func() {
+		c.number() // how many local variables
+		c.bytes(1) // their type
+	})
 	for len(c.in) > 0 {
 		c.instruction()
 	}
