@@ -170,16 +170,21 @@ func (ck *claimChecker) objectFacts() (facts []fact) {
 			continue
 		}
 		var have holders
-		for _, o := range ck.c.osds {
+		var unnoticed []*Node // dead holders that the map still has up; one that is out is not acting
+		for id, o := range ck.c.osds {
 			for _, info := range o.Store().Versions(key) {
-				if !isDead(o) && wire.PGVersion(info.Version).Compare(v) >= 0 {
+				switch {
+				case wire.PGVersion(info.Version).Compare(v) < 0:
+				case !isDead(o):
 					have.add(&info)
+				case ck.c.state().Map().IsUp(osdmap.OSDID(id)):
+					unnoticed = append(unnoticed, o)
 				}
 			}
 		}
 		if id := ck.c.pgOf(name); have.count() < ck.c.readsNeed(id) {
 			text := "the running OSDs do not have " + name
-			facts = append(facts, fact{text, []claim{dataIsSafe, allIsWell}, ck.c.actingNodes(id)})
+			facts = append(facts, fact{text, []claim{dataIsSafe, allIsWell}, append(unnoticed, ck.c.actingNodes(id)...)})
 		}
 	}
 	return facts

@@ -23,7 +23,8 @@ const (
 // thing to all OSDs (I15). The fault budget excuses none of this.
 type removalChecker struct {
 	checker
-	removed map[thing]removal // what the monitors have removed on a client's order
+	removed map[thing]removal             // what the monitors have removed on a client's order
+	gone    map[osdmap.PoolID]osdmap.Pool // the pool that was last removed under each id
 
 	// What the OSDs have acted on.
 	maps   map[*Node]*osdmap.Map // the last map of each OSD that was recorded
@@ -56,7 +57,7 @@ type removal struct {
 func newRemovalChecker(base checker) *removalChecker {
 	return &removalChecker{checker: base, removed: map[thing]removal{}, maps: map[*Node]*osdmap.Map{},
 		pools: map[osdmap.PoolID]osdmap.Pool{}, stores: map[osdmap.OSDID][]osdmap.UUID{},
-		markers: map[cloneVersion]osdmap.Epoch{}}
+		markers: map[cloneVersion]osdmap.Epoch{}, gone: map[osdmap.PoolID]osdmap.Pool{}}
 }
 
 // checkCommit matches the pools and snapshots that a committed command removes with the clients' orders.
@@ -79,6 +80,7 @@ func (ck *removalChecker) checkCommit(before, after core.State) {
 	for p := range old.Pools() {
 		if _, exists := m.Pool(p.ID); !exists {
 			match(thingOf(&p, 0), orderName{pool: p.Name})
+			ck.gone[p.ID] = p
 			if _, known := ck.pools[p.ID]; !known && ck.c.followed == nil {
 				ck.pools[p.ID] = p // an OSD may create and delete its PGs in a single step
 			}
@@ -94,7 +96,10 @@ func (ck *removalChecker) checkCommit(before, after core.State) {
 
 // isRemoved reports whether a client has had a pool removed, or one of its snapshots if snap is not 0.
 func (ck *removalChecker) isRemoved(id osdmap.PoolID, snap osdmap.Epoch) bool {
-	p := ck.pools[id]
+	p, known := ck.pools[id]
+	if !known { // stale monitors have removed it before any OSD was seen to have it
+		p = ck.gone[id]
+	}
 	return ck.has(thingOf(&p, 0)) || ck.has(thingOf(&p, snap))
 }
 

@@ -72,6 +72,7 @@ type injector struct {
 	started       bool
 	count         int          // number of faults so far, including those of scenario steps
 	withoutEffect int          // how many of those were steps that had no effect; known when the faults end
+	pending       int          // number of the faults' delayed steps that have yet to run
 	injected      []*Strike    // the random faults so far, in order
 	partitions    []*partition // link faults injected by scenario steps, oldest first
 	recreating    bool         // whether recreatePool is in progress
@@ -203,7 +204,17 @@ func (f *fault) chance(percent int) bool { return f.rand.IntN(100) < percent }
 
 // after calls do after a random delay between lo and hi, and attributes the resulting actions to this fault.
 func (f *fault) after(lo, hi time.Duration, do func()) {
-	f.c.w.After(randomDuration(f.rand, lo, hi), func() { f.recording(do) })
+	f.pending++
+	f.c.w.After(randomDuration(f.rand, lo, hi), func() {
+		f.pending--
+		f.recording(do)
+	})
+}
+
+// awaitLastSteps lets the faults that began before the end take their remaining steps, which may disturb the cluster
+// once more. The checks that follow assume that nothing does.
+func (inj *injector) awaitLastSteps() {
+	inj.c.runUntil(30*time.Second, func() bool { return inj.pending == 0 })
 }
 
 // afterUnlessEnded is like after, but does nothing if the fault phase has ended by then, because a later fault

@@ -137,7 +137,7 @@ func (op *operator) repairPG(id osdmap.PGID, text, name string, args ...wire.Set
 		case d.Err != nil && strings.HasSuffix(d.Err.Error(), "add --force") && args == nil:
 			op.repairPG(id, text, name, wire.Setting{Name: "force", Value: "true"})
 		case d.Err != nil, strings.HasSuffix(d.Body.(*wire.CommandReply).Text, "has no unfound objects"): // the report was stale
-		case strings.Contains(d.Body.(*wire.CommandReply).Text, "has no space"): // no reason to delete the objects instead
+		case strings.Contains(d.Body.(*wire.CommandReply).Text, " left: "): // the obstacle is no reason to delete the objects instead
 		case name != "pg repair" && json.Unmarshal(d.Bulk, &objects) == nil && len(objects) == 0:
 			op.onCall.useless = text
 		default:

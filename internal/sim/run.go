@@ -378,6 +378,7 @@ func (r *Running) endAndCheck() {
 	final.readBack("reader", 20*time.Second)
 	final.repairAll()
 	final.settleSnapshots()
+	r.injector.awaitLastSteps()
 	clean, ok := final.awaitClean(" of the last repair")
 	if !ok {
 		return

@@ -1,0 +1,36 @@
+package sim
+
+import (
+	"os"
+	"testing"
+
+	"zeph/internal/sim/scenario"
+	"zeph/internal/test/testenv"
+)
+
+// TestNoFalseAlarms repeats correct runs in which the simulator is prone to report a violation.
+func TestNoFalseAlarms(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "simulates runs with many faults")
+	for _, c := range []struct {
+		name, file string
+		seed       uint64
+		isMixed    bool
+	}{
+		{"a fault takes its second step after the end", "testdata/mutants/leases.yaml", 168798477000024, false},
+		{"a revert asks the operator to try again", "testdata/rare/corrupt-target.yaml", 168798477000060, true},
+		{"stale monitors remove a pool that no OSD has seen", "", 168798477001616, true},
+		{"the last holder of an object dies as it is marked out", "", 168798477001922, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			o := Options{Seed: c.seed, Mixed: c.isMixed}
+			if c.file != "" {
+				o.Scenario = must(scenario.Parse(c.file, must(os.ReadFile(c.file))))
+			}
+			if r := Run(o); len(r.Violations) > 0 {
+				t.Error(r.Violations)
+			}
+		})
+	}
+}
