@@ -402,6 +402,9 @@ func mayLeaveMark(e *wire.PGEntry) bool {
 // mayRevertToMark reports whether an object's last writes may be on only one disk, and follow a marked version. If
 // that disk is faulty, the object falls back to that version (5.17), whose rollback then needs its source again.
 func (tr *trimmer) mayRevertToMark(head store.Key) bool {
+	if len(tr.iv.Acting) == 1 && tr.mayHaveLeftMark(head) {
+		return true
+	}
 	isScarce := tr.awaitsSecondCopy(head)
 	isSafe := func(e *wire.PGEntry) bool {
 		if tr.own.wasReplicated(e.Version) {
@@ -413,9 +416,9 @@ func (tr *trimmer) mayRevertToMark(head store.Key) bool {
 		lacksOnlyCopy := func(q *peer) bool {
 			return q.missing.has(head) && !tr.own.wasReplicated(q.missing.need[head].Need)
 		}
-		return slices.ContainsFunc(tr.group.members(), lacksOnlyCopy)
+		return slices.ContainsFunc(tr.group.members(), lacksOnlyCopy) || (isScarce && tr.mayHaveLeftMark(head))
 	} else if isSafe(last) {
-		return (len(tr.iv.Acting) == 1 || isScarce) && tr.mayHaveLeftMark(head)
+		return isScarce && tr.mayHaveLeftMark(head)
 	}
 	history := tr.own.historyOf(head)
 	for _, e := range slices.Backward(history) {
@@ -441,9 +444,20 @@ func (tr *trimmer) awaitsSecondCopy(k store.Key) bool {
 }
 
 // mayHaveLeftMark reports whether another replica may have an object's marked version, while an OSD has stored the
-// writes after it alone. Those count as replicated, although no second disk has them (H183).
+// writes after it alone. Those count as replicated, although no second disk has them (H183). Only the log can rule
+// that out, so it must show every write to the object since the PG was last clean.
 func (tr *trimmer) mayHaveLeftMark(head store.Key) bool {
-	return tr.iv.MinSize == 1 && tr.iv.Size > 1 && slices.ContainsFunc(tr.own.historyOf(head), func(e wire.PGEntry) bool {
+	if tr.iv.MinSize > 1 || tr.iv.Size == 1 {
+		return false
+	}
+	history, newestUnlogged := tr.own.historyOf(head), tr.own.info.LogTail
+	if len(history) > 0 {
+		newestUnlogged = history[0].Prior
+	}
+	if !newestUnlogged.IsZero() && newestUnlogged.Epoch >= tr.own.info.LEC {
+		return true
+	}
+	return slices.ContainsFunc(history, func(e wire.PGEntry) bool {
 		iv := tr.own.intervalAt(e.Version.Epoch)
 		return mayLeaveMark(&e) && iv != nil && len(iv.Acting) > 1
 	})
