@@ -126,13 +126,15 @@ func (li *lister) isInQuestion(l *listing, k store.Key) bool {
 	return l.list.Snap != 0 && li.queue.recovery.mayBeUndone(k) && !li.isLost(k)
 }
 
-// isLost reports whether an object is corrupt everywhere for certain, so that waiting for it is futile (8.10).
+// isLost reports whether an object is corrupt everywhere for certain, so that waiting for it is futile (8.10). That
+// is not so if the primary may yet find that its last write was never acknowledged, and undo it (H351).
 func (li *lister) isLost(k store.Key) bool {
 	if !li.queue.recovery.isCorruptEverywhere(k) {
 		return false
 	}
-	isLost, _ := li.queue.recovery.salvager().proveLost(k)
-	return isLost
+	salvager := li.queue.recovery.salvager()
+	isLost, _ := salvager.proveLost(k)
+	return isLost && !salvager.mayFallBackLater(k)
 }
 
 // awaitRecovery makes a listing wait for the first of some objects, and has them recovered ahead of the others.

@@ -76,6 +76,7 @@ type findingKeeper interface {
 // salvaging is the interface through which the queue accesses recovery for an object that is corrupt everywhere.
 type salvaging interface {
 	proveLost(store.Key) (isLost bool, unasked []osdmap.OSDID)
+	mayFallBackLater(store.Key) bool
 	needsOperator(store.Key) bool
 	search(store.Key)
 	collect(k store.Key, wantsOmap bool, then func(*remains))

@@ -65,6 +65,9 @@ func (s salvager) proveLost(k store.Key) (isLost bool, unasked []osdmap.OSDID) {
 	return !s.own.missing.has(k) && (scrubSawAll || s.iv.Size == 1), nil
 }
 
+// mayFallBackLater reports whether the primary may yet give up an unfound version by itself.
+func (s salvager) mayFallBackLater(k store.Key) bool { return s.reverter.mayFallBackLater(k) }
+
 // needsOperator reports whether "pg unfound revert" could give an object a state that may include every acknowledged
 // write. Such an object is unfound rather than lost, so clients must not give it up (H314).
 func (s salvager) needsOperator(k store.Key) bool {

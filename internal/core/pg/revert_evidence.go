@@ -46,7 +46,7 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 // decide returns the decision about an unfound object. A clone or a shard has no older version to go back to.
 func (v *reverter) decide(k store.Key, lost *lostObject) fallback.Decision {
 	if v.recovery.backend.mayRevert(k) {
-		d := fallback.Decide(v.caseOf(k, lost))
+		d := fallback.Decide(v.caseOf(k, lost, isSuspect))
 		if lost.costsSnapshot && d.Action != fallback.Wait {
 			d.Action, d.Reason = fallback.Ask, "a snapshot contains the unfound version, and would lose it"
 		}
@@ -58,8 +58,22 @@ func (v *reverter) decide(k store.Key, lost *lostObject) fallback.Decision {
 	return fallback.WithoutOlderVersions(len(v.group.unaskedSince(lost.need.Epoch)) > 0, mayBeRedundant)
 }
 
-// caseOf returns the evidence about an unfound object.
-func (v *reverter) caseOf(k store.Key, lost *lostObject) *fallback.Case {
+// mayFallBackLater reports whether an unfound object would get a fallback without an operator once its suspect members
+// have been repaired.
+func (v *reverter) mayFallBackLater(k store.Key) bool {
+	lost, ok := v.recovery.unfound[k]
+	if !ok || !v.recovery.backend.mayRevert(k) {
+		return false
+	}
+	noSuspects := func(*wire.PGInfo) bool { return false }
+	return fallback.Decide(v.caseOf(k, &lost, noSuspects)).Action != fallback.Ask
+}
+
+// isSuspect reports whether a replica counts as faulty until it has been compared with the others, or backfilled.
+func isSuspect(info *wire.PGInfo) bool { return info.Unsure || info.Damaged }
+
+// caseOf returns the evidence about an unfound object. The members for which suspects holds count as faulty.
+func (v *reverter) caseOf(k store.Key, lost *lostObject, suspects func(*wire.PGInfo) bool) *fallback.Case {
 	c := &fallback.Case{History: lost.history, Clean: v.own.info.Cleared}
 	var stores []memberStore // in the order of c.OSDs
 	add := func(m wire.PGMember, since osdmap.Epoch) int {
@@ -67,7 +81,7 @@ func (v *reverter) caseOf(k store.Key, lost *lostObject) *fallback.Case {
 		if at < 0 {
 			at, stores, c.OSDs = len(stores), append(stores, memberStore{m.OSD, m.Store}), append(c.OSDs, fallback.Testimony{})
 		}
-		c.OSDs[at] = v.testimonyOf(m, since, lost)
+		c.OSDs[at] = v.testimonyOf(m, since, lost, suspects)
 		return at
 	}
 	intervals := v.own.info.Past
@@ -91,7 +105,8 @@ func (v *reverter) caseOf(k store.Key, lost *lostObject) *fallback.Case {
 }
 
 // testimonyOf returns what is known about an unfound object on an OSD that has been a member since an epoch.
-func (v *reverter) testimonyOf(m wire.PGMember, since osdmap.Epoch, lost *lostObject) fallback.Testimony {
+func (v *reverter) testimonyOf(m wire.PGMember, since osdmap.Epoch, lost *lostObject,
+	suspects func(*wire.PGInfo) bool) fallback.Testimony {
 	if replied, _ := v.group.replyOf(m); !replied {
 		if isLost(v.m, m, since) {
 			return faultyTestimony
@@ -112,7 +127,7 @@ func (v *reverter) testimonyOf(m wire.PGMember, since osdmap.Epoch, lost *lostOb
 	// A replica that is missing the object cannot tell by itself that it has lost a version that it had before.
 	hasLost := func(w fallback.Write) bool { return isLostBetween(later(t.Version, t.Forgotten), w.Version, t.Whole) }
 	hasLostIt := t.Kind == fallback.Absent && slices.ContainsFunc(lost.history.Writes, hasLost)
-	t.Faulty = t.Faulty || info.Unsure || info.Damaged || hasLostIt
+	t.Faulty = t.Faulty || suspects(&info) || hasLostIt
 	return t
 }
 
