@@ -8,7 +8,7 @@ import (
 )
 
 // sourceVersion is the version of this source tree. scripts/image-version.sh reads the next line.
-const sourceVersion = "0.13.0"
+const sourceVersion = "0.14.0-dev"
 
 // release replaces the whole version if it is set. Packages and images set it through the linker.
 var release string
