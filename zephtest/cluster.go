@@ -154,7 +154,7 @@ func (c *Cluster) Command(out any, name string, args client.Args) {
 }
 
 // Pool creates a pool with 8 PGs, and waits until it can serve clients. The pool keeps three replicas, or fewer if
-// there are fewer OSDs.
+// there are fewer OSDs. With two replicas, it serves only while both are up.
 func (c *Cluster) Pool(name string) client.Pool {
 	c.t.Helper()
 	size := min(3, len(c.names(wire.OSD)))

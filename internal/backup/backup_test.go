@@ -52,7 +52,7 @@ func newSite(t *testing.T, objects int) *site {
 	s := &site{t: t}
 	s.Cluster = &Cluster{Client: zephtest.Start(t, 1, 3).Client(), Report: s}
 	if objects > 0 {
-		s.command("pool create", "name", "demo", "pg_num", "2", "size", "2", "application", "app")
+		s.command("pool create", "name", "demo", "pg_num", "2", "size", "2", "min_size", "1", "application", "app")
 		s.demo = must(s.Pool(t.Context(), "demo"))
 	}
 	for i := range objects {

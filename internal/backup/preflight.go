@@ -36,7 +36,7 @@ func (l *layout) roomFor(p *Pool, name string) room {
 	} else {
 		pool = osdmap.Pool{Size: p.Size, MinSize: p.MinSize}
 		if p.K > 0 { // it is created with the default
-			pool.MinSize = max(p.MinSize, min(p.K+1, p.Size-1))
+			pool.MinSize = max(p.MinSize, (&osdmap.Pool{K: p.K, Size: p.Size}).DefaultMinSize())
 		}
 		rule, hasRule := m.Crush().RuleNamed(p.Rule)
 		if !hasRule {

@@ -385,8 +385,7 @@ func setPool(m *osdmap.Map, name, key, value string) (*osdmap.Map, error) {
 	case !pool.CanShift():
 		return nil, fmt.Errorf("pool %q: the size of an erasure-coded pool depends on its code, and cannot be changed", name)
 	default:
-		pool.Size = uint32(n)
-		pool.MinSize = min(pool.MinSize, pool.Size)
+		pool.SetSize(uint32(n))
 	}
 	return applyChange(m, func(c *osdmap.Change) { c.Pools = []osdmap.Pool{pool} })
 }

@@ -100,6 +100,10 @@ type OkToStop struct {
 	Degraded int            `json:"degraded"` // number of PGs that would continue with fewer replicas
 	Bad      []PGRisk       `json:"bad"`      // PGs that would stop serving
 	Unknown  string         `json:"unknown,omitempty"`
+
+	// Unavoidable is set if the answer is no, but waiting would not change it: the PGs in Bad are healthy, and their
+	// pools need every replica or shard to serve.
+	Unavoidable bool `json:"unavoidable,omitempty"`
 }
 
 // PGRisk describes a PG that an action would put at risk.

@@ -60,7 +60,7 @@ func osdRows(t *testing.T, isEncrypted bool) {
 }
 
 func newPool(t *testing.T, l *lab, isErasure bool) *pool {
-	p, options := &pool{lab: l, isErasure: isErasure}, client.PoolOptions{PGNum: 1, Size: 2}
+	p, options := &pool{lab: l, isErasure: isErasure}, client.PoolOptions{PGNum: 1, Size: 2, MinSize: 1}
 	if isErasure {
 		options = client.PoolOptions{PGNum: 1, ErasureProfile: "k2m1"}
 	}

@@ -91,7 +91,9 @@ func checkHostsCanStop(ctx context.Context, cmd *cobra.Command, c app.Commander,
 	if err != nil || r.OK {
 		return err
 	}
-	if len(hosts) == 1 {
+	if r.Unavoidable {
+		advice = unavoidableAdvice
+	} else if len(hosts) == 1 {
 		advice = cmp.Or(blockingRuleAdvice(m, r.Bad, ids), advice)
 	}
 	why := r.Unknown

@@ -1,38 +1,15 @@
 package clustercmd
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"time"
 
-	"zeph/internal/cli/app"
 	"zeph/internal/cli/render"
 	"zeph/internal/core/shortpool"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/status"
 )
-
-// noteTimeout limits how long the status waits for the map, which it needs only for notes.
-const noteTimeout = 2 * time.Second
-
-// sharedHostNotes points out the pools whose replicas can share a host although there are enough hosts. That may be
-// deliberate, so it is not a health check.
-func sharedHostNotes(ctx context.Context, c app.Commander, epoch osdmap.Epoch) (notes []string) {
-	ctx, cancel := context.WithTimeout(ctx, noteTimeout)
-	defer cancel()
-	m, err := c.MapAt(ctx, epoch)
-	if err != nil {
-		return nil
-	}
-	for pool := range m.Pools() {
-		if shortpool.SeparateCommand(m, &pool) != "" {
-			notes = append(notes, sharedHostText(m, &pool))
-		}
-	}
-	return notes
-}
 
 // sharedHostText describes a pool whose rule ignores hosts, and what to do about it.
 func sharedHostText(m *osdmap.Map, pool *osdmap.Pool) string {

@@ -140,9 +140,16 @@ func showOkToStop(a *app.App, cmd *cobra.Command, args app.Arguments) error {
 				len(answer.Bad), render.Plural(answer.PGs, "PG"), osdsText(answer.OSDs))
 		}
 		printRisks(w, answer.Bad)
+		if answer.Unavoidable {
+			fmt.Fprintln(w, unavoidableAdvice)
+		}
 		return answer.OK
 	})
 }
+
+// unavoidableAdvice applies if status.OkToStop.Unavoidable is set.
+const unavoidableAdvice = "waiting does not help, and I/O pauses until the OSDs are back; " +
+	"to avoid that, first drain them, or give the pool a size above its min_size"
 
 func showSafeToDestroy(a *app.App, cmd *cobra.Command, args app.Arguments) error {
 	answer := &status.SafeToDestroy{}

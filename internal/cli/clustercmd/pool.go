@@ -64,7 +64,7 @@ lab with three:
 The first erasure pool opts the cluster into the feature erasure, which excludes daemons of releases 0.1 and 0.2, but
 no clients: see zeph features.`
 	cmd.Flags().StringVar(&args.size, "size", "", "`number` of replicas of each object (default 3; always k+m in an erasure pool)")
-	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of replicas or shards that a PG needs to serve clients (default size - size/2, or k+1)")
+	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of replicas or shards that a PG needs to serve clients (default size - size/2, but 2 for size 2; or k+1)")
 	cmd.Flags().StringVar(&args.pgNum, "pg-num", "", "`number` of placement groups (default 32)")
 	cmd.Flags().StringVar(&args.rule, "rule", "", "name of the CRUSH `RULE` that places the objects (default replicated_rule, or a new rule from the profile)")
 	cmd.Flags().StringVar(&args.autoscale, "autoscale-mode", "", "the pool's pg_autoscale_mode: off, warn or on (default off)")
@@ -228,6 +228,13 @@ fails and explains what to do first.`
 
 func showPools(w *bufio.Writer, p *status.Pools) {
 	poolTable(w, p.Pools)
+	var lone []string
+	for _, pool := range p.Pools {
+		if mayServeAlone(pool.Size, pool.MinSize) {
+			lone = append(lone, pool.Name)
+		}
+	}
+	printNotes(w, loneReplicaNotes(lone))
 	if p.Doubt != "" {
 		fmt.Fprintf(w, "other pools may exist: %s\n", p.Doubt)
 	}

@@ -38,18 +38,22 @@ func RunStatus(a *app.App) func(*cobra.Command, []string) error {
 		}
 		notes := flappingNotes(now.Flapping)
 		if now.Known && now.Data.Pools > 0 {
-			notes = append(notes, sharedHostNotes(ctx, c, now.Epoch)...)
+			notes = append(notes, poolNotes(ctx, c, now.Epoch)...)
 		}
 		daemons, faults := a.Observe(len(now.OSDs.Down)+len(now.Mons.Missing)+len(now.Health.Checks) > 0)
 		show := func(w *bufio.Writer) {
 			showStatus(w, &now, daemons, faults)
-			for _, note := range notes {
-				fmt.Fprintf(w, "note %s\n", note)
-			}
+			printNotes(w, notes)
 		}
 		return app.Answer{Raw: withList(withList(raw, "notes", notes), "faults", faults), Show: show}, nil
 	}
 	return func(cmd *cobra.Command, _ []string) error { return a.PrintFromCluster(cmd, query) }
+}
+
+func printNotes(w *bufio.Writer, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintf(w, "note %s\n", note)
+	}
 }
 
 // flappingNotes points out the OSDs that keep being marked down, since they look healthy in between.

@@ -69,7 +69,7 @@ func TestMaintenanceIsNamed(t *testing.T) {
 func TestLargeFailuresAreNotMarkedOut(t *testing.T) {
 	t.Parallel()
 	for topology, want := range map[string]bool{"hosts=4,osds=2": false, "hosts=3,osds=2": true, "racks=5,osds=2": true} {
-		p := pools(t, "--pool 2 --pg-num 16 --precision 50% --host-afr 1% --topology "+topology)[0]
+		p := pools(t, "--pool 2 --min-size 1 --pg-num 16 --precision 50% --host-afr 1% --topology "+topology)[0]
 		if got := strings.Contains(strings.Join(p.Notes, " "), "keep a lost host from being marked out"); got != want {
 			t.Errorf("%s: notes %q", topology, p.Notes)
 		}

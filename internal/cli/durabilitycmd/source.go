@@ -132,10 +132,10 @@ func parsePool(name string) (osdmap.Pool, error) {
 	k, err := strconv.ParseUint(first, 10, 8)
 	m, errParity := strconv.ParseUint(second, 10, 8)
 	p := osdmap.Pool{ID: 1, Name: name, Type: osdmap.Replicated, Size: uint32(k), Flags: osdmap.PoolHashPSPool, ObjectHash: osdmap.HashRJenkins}
-	p.MinSize = p.Size - p.Size/2
 	if isErasure {
-		p.Type, p.K, p.Profile, p.Size, p.MinSize = osdmap.Erasure, uint32(k), "generated", uint32(k+m), uint32(min(k+1, k+m-1))
+		p.Type, p.K, p.Profile, p.Size = osdmap.Erasure, uint32(k), "generated", uint32(k+m)
 	}
+	p.MinSize = p.DefaultMinSize()
 	badCode := isErasure && (errParity != nil || k < osdmap.MinDataShards || m < 1)
 	if err != nil || k < 1 || p.Size > osdmap.MaxShards || badCode {
 		return p, fmt.Errorf("expected a number of replicas such as 3, or K+M such as 4+2 with K ≥ 2 and M ≥ 1; at most %d shards", osdmap.MaxShards)

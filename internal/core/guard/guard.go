@@ -45,7 +45,7 @@ func Check(before, after State) (warning string, err error) {
 		if why := lostRedundancy(&old, &pool, was, is); why != "" {
 			return "", NeedsYes("%s", why)
 		}
-		if pool.K == 0 && pool.MinSize == 1 && pool.Size > 2 && old.MinSize != 1 {
+		if pool.K == 0 && pool.MinSize == 1 && pool.Size > 1 && old.MinSize != 1 {
 			warning = "; but while OSDs are down, a write may have only one copy, and is then lost with its OSD"
 		}
 	}

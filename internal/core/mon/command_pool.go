@@ -115,9 +115,13 @@ func poolCreate(v *view, d *draft, a args) (outcome, error) {
 		o.warning += "; with size 1, one faulty disk loses data"
 	case p.MinSize == 1 && kind != osdmap.Erasure:
 		o.warning += "; with min_size 1, a write that only one OSD has stored is lost if its disk fails"
+	case p.MinSize == p.Size:
+		o.warning += needsAllWarning
 	}
 	return o, err
 }
+
+const needsAllWarning = "; min_size equals the size, so if any OSD of a PG fails, that PG blocks until it has recovered"
 
 // initReplicated sets a new replicated pool's size, min_size and rule.
 func initReplicated(d *draft, p *osdmap.Pool, a args) error {
@@ -129,7 +133,8 @@ func initReplicated(d *draft, p *osdmap.Pool, a args) error {
 	if err != nil {
 		return err
 	}
-	p.Size, p.MinSize = uint32(size), uint32(cmp.Or(least, size-size/2))
+	p.Size = uint32(size)
+	p.MinSize = cmp.Or(uint32(least), p.DefaultMinSize())
 	return setPool(d, p, "rule", cmp.Or(a.text("rule"), ruleName), false)
 }
 
@@ -293,19 +298,16 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 	}
 	o, err := outcome{text: text}.withPool(d, p)
 	if p.MinSize == p.Size && p.Size > 1 && (setsMinSize || p.Size != before.Size) {
-		o.warning += "; min_size equals the size, so if any OSD of a PG fails, that PG blocks until it has recovered"
+		o.warning += needsAllWarning
 	}
 	return o, err
 }
 
-// followSize lowers a min_size that was the old size's default along with the size, but not below 2, at which a write
-// still survives the loss of a disk. It returns a clause that states min_size.
+// followSize adjusts min_size to a new size, and returns a clause that states it.
 func followSize(p, before *osdmap.Pool) string {
-	const leastRedundant = 2
-	wasDefault := before.MinSize == before.Size-before.Size/2
-	if wasDefault && p.Size < before.Size && p.Size >= leastRedundant {
-		p.MinSize = max(p.Size-p.Size/2, leastRedundant)
-	}
+	resized := *before
+	resized.SetSize(p.Size)
+	p.MinSize = resized.MinSize
 	if p.MinSize == before.MinSize {
 		return fmt.Sprintf(", and min_size stays %d", p.MinSize)
 	}
@@ -339,9 +341,6 @@ func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error 
 			return fmt.Errorf("it has the nosizechange flag")
 		}
 		p.Size = n
-		if p.MinSize > n || p.MinSize < n-n/2 {
-			p.MinSize = n - n/2 // reset min_size to the default for the new size
-		}
 		return nil
 	case "min_size":
 		n, err := number()

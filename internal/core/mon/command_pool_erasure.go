@@ -35,7 +35,7 @@ func initErasure(d *draft, p *osdmap.Pool, a args) error {
 		return err
 	}
 	p.K, p.Profile, p.Size = profile.K, profile.Name, profile.K+profile.M
-	p.MinSize = safeMinSize(p)
+	p.MinSize = p.DefaultMinSize()
 	for _, key := range []string{"size", "min_size"} {
 		if value := a.text(key); value != "" {
 			if err := setPool(d, p, key, value, a.isTrue("yes")); err != nil {
@@ -56,17 +56,13 @@ func initErasure(d *draft, p *osdmap.Pool, a args) error {
 	return setPool(d, p, "rule", name, false)
 }
 
-// safeMinSize returns an erasure pool's default min_size. With k+1, an acknowledged write survives one more failure.
-// A pool with one parity shard gets k, because it would otherwise stop serving whenever an OSD is down.
-func safeMinSize(p *osdmap.Pool) uint32 { return min(p.K+1, p.Size-1) }
-
 // setErasureMinSize sets an erasure pool's min_size. Lowering it below the default must be confirmed.
 func setErasureMinSize(p *osdmap.Pool, n uint32, confirmed bool) error {
 	switch {
 	case n < p.K || n > p.Size:
 		return fmt.Errorf("min_size %d: must be %d to %d, because reads need %d of the pool's %d shards",
 			n, p.K, p.Size, p.K, p.Size)
-	case n < safeMinSize(p) && n != p.MinSize && !confirmed:
+	case n < p.DefaultMinSize() && n != p.MinSize && !confirmed:
 		return guard.NeedsYes("min_size %d equals k, so a write may be acknowledged with no redundancy, and is then lost "+
 			"if one more disk fails; PGs recover from %d shards without this change", n, p.K)
 	}

@@ -55,15 +55,22 @@ func okToStop(v *view, a args) (any, error) {
 		return nil, err
 	}
 	r := query.OkToStop(v.View, ids)
-	if !r.OK {
+	if !r.OK && !r.Unavoidable {
 		return r, nil
 	}
 	risks := risksOfLoss(v.View)
 	findHolders(v.st, risks)
+	blocked := r.Bad
 	for _, risk := range risks {
-		if i := slices.IndexFunc(ids, func(id osdmap.OSDID) bool { return v.Map.IsUp(id) && risk.mayNeed(id) }); i >= 0 {
+		i := slices.IndexFunc(ids, func(id osdmap.OSDID) bool { return v.Map.IsUp(id) && risk.mayNeed(id) })
+		if i < 0 {
+			continue
+		}
+		r.OK, r.Unavoidable = false, false
+		pg := risk.pg.String()
+		if !slices.ContainsFunc(blocked, func(b status.PGRisk) bool { return b.PG == pg }) {
 			why := fmt.Sprintf("it is %s, and may need the data on %v", v.PGState(risk.pg), ids[i])
-			r.OK, r.PGs, r.Bad = false, r.PGs+1, append(r.Bad, status.PGRisk{PG: risk.pg.String(), Why: why})
+			r.PGs, r.Bad = r.PGs+1, append(r.Bad, status.PGRisk{PG: pg, Why: why})
 		}
 	}
 	return r, nil

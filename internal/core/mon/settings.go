@@ -78,7 +78,7 @@ var settings = []Setting{
 	{"osd_max_backfills", Number, "2", "osd", "maximum number of PGs that an OSD recovers concurrently; counted separately for the primary and target roles", 1, nil},
 	{"osd_max_scrubs", Number, "1", "osd", "maximum number of PGs that an OSD scrubs concurrently; counted separately for the primary and replica roles", 1, nil},
 	{"osd_op_complaint_time", Duration, "30s", "osd", "report operations that take longer than this as slow", 1, nil},
-	{"osd_pool_default_min_size", Number, "0", "mon", "number of replicas that a new pool needs to serve clients; 0: half of its size, rounded up", 0, nil},
+	{"osd_pool_default_min_size", Number, "0", "mon", "number of replicas that a new pool needs to serve clients; 0: half of its size, rounded up, but 2 for size 2", 0, nil},
 	{"osd_pool_default_pg_num", Number, "32", "mon", "number of PGs in a new pool", 1, nil},
 	{"osd_pool_default_size", Number, "3", "mon", "number of replicas in a new pool", 1, nil},
 	{"osd_recovery_max_bytes", Bytes, "0", "osd", "limit on the bytes per second that an OSD recovers while it has clients; 0: none; a limit below 64M also applies without clients, multiplied by 8", 1 << 16, nil},

@@ -52,14 +52,15 @@ func BeforeEnd(ctx context.Context, wait func(context.Context)) {
 
 // StopWhenDispensable makes the daemon keep serving after a stop signal until the monitors confirm that it is safe to
 // stop, through a command such as "osd ok-to-stop", or until StopWait has elapsed. This keeps the cluster available
-// during a restart of all daemons, whether they are signaled one by one or simultaneously.
+// during a restart of all daemons, whether they are signaled one by one or simultaneously. The daemon does
+// not wait if the monitors say that its stop blocks I/O at any time, as in a pool of two replicas.
 func (c *Common) StopWhenDispensable(ctx context.Context, cluster *realtime.Cluster, log *slog.Logger, question string, args client.Args) {
 	if c.StopWait <= 0 {
 		return
 	}
 	BeforeEnd(ctx, func(ctx context.Context) {
 		awaitDispensable(ctx, c.StopWait, func(ctx context.Context) string {
-			why, err := c.reasonToStay(ctx, cluster, question, args)
+			why, err := c.reasonToStay(ctx, cluster, log, question, args)
 			if err != nil {
 				return err.Error()
 			}
@@ -71,7 +72,7 @@ func (c *Common) StopWhenDispensable(ctx context.Context, cluster *realtime.Clus
 }
 
 // reasonToStay asks the monitors why the cluster needs the daemon. It returns "" if the daemon may exit.
-func (c *Common) reasonToStay(ctx context.Context, cluster *realtime.Cluster, question string, args client.Args) (string, error) {
+func (c *Common) reasonToStay(ctx context.Context, cluster *realtime.Cluster, log *slog.Logger, question string, args client.Args) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	conn, err := c.ConnectAsDaemon(ctx, cluster, "stopping")
@@ -83,16 +84,28 @@ func (c *Common) reasonToStay(ctx context.Context, cluster *realtime.Cluster, qu
 	if err != nil {
 		return "", err
 	}
-	var reply struct {
-		OK  bool            `json:"ok_to_stop"`
-		Why string          `json:"why"`
-		Bad []status.PGRisk `json:"bad"`
-	}
-	if err := json.Unmarshal(answer.JSON, &reply); err != nil {
+	why, err := reasonInReply(answer.JSON, log)
+	if err != nil {
 		return "", fmt.Errorf("%s: unexpected reply %.60q", question, answer.JSON)
+	}
+	return why, nil
+}
+
+// reasonInReply returns the reason to stay that a reply of ok-to-stop gives, or "" if there is none.
+func reasonInReply(text []byte, log *slog.Logger) (string, error) {
+	var reply struct {
+		status.OkToStop
+		Why string `json:"why"` // for a monitor
+	}
+	if err := json.Unmarshal(text, &reply); err != nil {
+		return "", err
 	}
 	switch {
 	case reply.OK:
+		return "", nil
+	case reply.Unavoidable:
+		log.Warn("stopping although PGs will block until this OSD is back, because their pool needs every replica",
+			"pgs", len(reply.Bad))
 		return "", nil
 	case len(reply.Bad) > 0:
 		return fmt.Sprintf("pg %s: %s", reply.Bad[0].PG, reply.Bad[0].Why), nil

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -67,5 +68,20 @@ func TestAwaitDispensable(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestReasonInReply(t *testing.T) {
+	const bad = `"bad": [{"pg": "1.0", "why": "1 copy would be left"}]`
+	for reply, want := range map[string]string{
+		`{"ok_to_stop": true}`:               "",
+		`{` + bad + `}`:                      "pg 1.0: 1 copy would be left",
+		`{"unavoidable": true, ` + bad + `}`: "",
+		`{"why": "mon.b is about to stop"}`:  "mon.b is about to stop",
+		`{}`:                                 "the monitors do not know yet",
+	} {
+		if got, err := reasonInReply([]byte(reply), slog.New(slog.DiscardHandler)); err != nil || got != want {
+			t.Errorf("%s: got %q, %v", reply, got, err)
+		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"zeph/internal/core/mon"
 	"zeph/internal/text/units"
+	"zeph/pkg/osdmap"
 )
 
 // A scenario can set every setting of zeph config set. A few of them have fields of their own in Scenario, and
@@ -167,7 +168,8 @@ func (s *Scenario) poolDefaults(k, size int) (pgs, defaultedSize, minSize int) {
 	}
 	size = cmp.Or(size, given("size"), defaultSize(0))
 	if _, ok := s.Settings["osd_pool_default_min_size"]; ok {
-		return pgs, size, cmp.Or(given("min_size"), size-size/2)
+		pool := osdmap.Pool{Size: uint32(size)}
+		return pgs, size, cmp.Or(given("min_size"), int(pool.DefaultMinSize()))
 	}
 	return pgs, size, defaultMinSize(0, size)
 }

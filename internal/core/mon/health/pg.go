@@ -37,6 +37,7 @@ func checkAvailability(v *softstate.View, pgs []pgWithState) *check {
 	var needed, corrupt []osdmap.OSDID
 	var ruleCheck string
 	var fewest fewestShards
+	var pairs blockedPairs
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
@@ -68,6 +69,7 @@ func checkAvailability(v *softstate.View, pgs []pgWithState) *check {
 		}
 		mapping, _ := v.Mappings.Table.PG(pg)
 		fewest.add(pool, pg, &mapping)
+		pairs.add(v, one, &mapping)
 		if !d.next() {
 			continue
 		}
@@ -119,6 +121,7 @@ func checkAvailability(v *softstate.View, pgs []pgWithState) *check {
 	default:
 		c.Next = append(c.Next, startDown(v, ""))
 	}
+	c.Next = append(c.Next, pairs.advice(v)...)
 	c.Next = append(c.Next, ifFailed(v, softstate.Awaited, softstate.MayHold)...)
 	return c
 }

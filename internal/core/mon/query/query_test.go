@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -234,6 +235,42 @@ func TestOkToStop(t *testing.T) {
 		{"never reported", func(c *cluster) { c.PGs = c.PGs[:1] }, "false, 0 of 1 go on [{1.1 it is unknown now}]"},
 		{"another PG is degraded", func(c *cluster) { c.PGs[0].State = "active+degraded" }, "true, 1 of 1 go on []"},
 		{"unreported", unreported, "false, 1 of 1 go on []" + whyUnknown},
+	})
+}
+
+// TestOkToStopPair checks that stopping one of two replicas is never OK, and is unavoidable only while the other one is
+// complete.
+func TestOkToStopPair(t *testing.T) {
+	t.Parallel()
+	pair := func(then func(*cluster)) func(*cluster) {
+		return func(c *cluster) {
+			c.EditPool(func(p *osdmap.Pool) { p.Size = 2 })
+			c.Edit(func(ch *osdmap.Change) {
+				ch.Upmap[osdmap.PGID{Pool: 1}] = []osdmap.OSDID{0, 1}
+				ch.Upmap[osdmap.PGID{Pool: 1, Seed: 1}] = []osdmap.OSDID{2, 3}
+			})
+			then(c)
+		}
+	}
+	leaving := func(c *cluster) {
+		c.Edit(func(ch *osdmap.Change) {
+			pg := osdmap.PGID{Pool: 1, Seed: 1}
+			ch.Upmap[pg], ch.PGTemp[pg] = []osdmap.OSDID{2, 0}, []osdmap.OSDID{2, 3}
+		})
+		c.PGs[1].State = "active+remapped+backfilling"
+	}
+	run(t, func(v *softstate.View) bool {
+		r := OkToStop(v, []osdmap.OSDID{3})
+		if r.OK || len(r.Bad) != 1 || !strings.Contains(r.Bad[0].Why, "stopping one always blocks I/O") {
+			t.Errorf("got %+v", r)
+		}
+		return r.Unavoidable
+	}, []row[bool]{
+		{"healthy", pair(healthy), true},
+		{"the other one is down", pair(func(c *cluster) { c.Down(2); c.PGs[1].State = "undersized+peered" }), false},
+		{"the other one is recovering", pair(func(c *cluster) { lacking(c, 2) }), false},
+		{"the PG is moving away", pair(leaving), false},
+		{"unreported", pair(unreported), false},
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 // OkToStop reports whether every PG would keep serving if the given OSDs stopped.
 func OkToStop(v *softstate.View, ids []osdmap.OSDID) *status.OkToStop {
 	r := &status.OkToStop{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
+	unavoidable := 0
 	for pool := range v.Map.Pools() {
 		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
@@ -28,22 +29,39 @@ func OkToStop(v *softstate.View, ids []osdmap.OSDID) *status.OkToStop {
 			} else {
 				r.Degraded++
 			}
+			isStaying := slices.ContainsFunc(ids, func(id osdmap.OSDID) bool { return slices.Contains(mapping.Up, id) })
+			if pool.MinSize == pool.Size && isStaying && riskOfState(v, pg, left) == "" {
+				unavoidable++
+			}
 		}
 	}
 	r.OK = len(r.Bad) == 0 && r.Unknown == ""
+	r.Unavoidable = len(r.Bad) > 0 && unavoidable == len(r.Bad) && r.Unknown == ""
 	return r
 }
 
 // riskToStop explains why a PG might stop serving, or returns "" if it would keep serving on the OSDs that
 // are left.
 func riskToStop(v *softstate.View, pool *osdmap.Pool, pg osdmap.PGID, left []osdmap.OSDID) string {
-	state, live, complete := v.PGState(pg), len(left), v.CompleteOSDs(pg)
+	if len(left) >= int(pool.MinSize) {
+		return riskOfState(v, pg, left)
+	}
+	remaining := status.CopiesText(uint64(len(left)))
+	if pool.K > 0 {
+		remaining = fmt.Sprintf("%d of %d shards", len(left), pool.Size)
+	}
+	why := fmt.Sprintf("%s would be left, and pool %s needs %d to serve", remaining, pool.Name, pool.MinSize)
+	if pool.MinSize == pool.Size && pool.Size > 1 {
+		why += "; that is all it has, so stopping one always blocks I/O"
+	}
+	return why
+}
+
+// riskOfState explains why this is a bad time to leave a PG with only these OSDs, regardless of their number. It
+// returns "" if it is not.
+func riskOfState(v *softstate.View, pg osdmap.PGID, left []osdmap.OSDID) string {
+	state, complete := v.PGState(pg), v.CompleteOSDs(pg)
 	switch {
-	case live < int(pool.MinSize) && pool.K > 0:
-		return fmt.Sprintf("%d of %d shards would be left, and pool %s needs %d to serve",
-			live, pool.Size, pool.Name, pool.MinSize)
-	case live < int(pool.MinSize):
-		return fmt.Sprintf("%s would be left, and pool %s needs %d to serve", status.CopiesText(uint64(live)), pool.Name, pool.MinSize)
 	case state == "unknown" && v.WhyUnknown() != "":
 		return "" // OkToStop.Unknown gives the reason for all such PGs
 	case !status.HasState(state, "active"):
