@@ -102,7 +102,7 @@ ci:
     run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]
   - name: injected-faults
     packages: [./internal/cli]
-    run: [TestFaultsAndObservers, TestFaultCommands]
+    run: [TestFaultsAndObservers, TestFaultCommands, TestSlowDiskTakesFewThreads]
   - name: s3-clients
     module: gateway/s3
     packages: [./clienttest]

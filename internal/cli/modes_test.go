@@ -164,11 +164,17 @@ func TestDirectoriesLimitStoredModes(t *testing.T) {
 			hasMode(t, 0o644, src+"/"+name)
 		}
 
-		// Closing a directory reaches the mirror.
-		noError(t, os.Chmod(src, 0o700))
+		// Closing a directory affects only new files, because the tree may be a private checkout. A chmod of a file
+		// reaches the mirror, and so does a put.
+		makeFiles(t, src, "new")
+		noError(t, os.Chmod(src, 0o700), os.Chmod(src+"/group/a", 0o600))
 		s.ok(nil, "sync", src, "demo/t")
 		s.ok(nil, "sync", "demo/t", dst+"/sync")
-		hasMode(t, 0o600, dst+"/sync/a", dst+"/sync/group/a")
+		hasMode(t, 0o644, dst+"/sync/a")
+		hasMode(t, 0o600, dst+"/sync/new", dst+"/sync/group/a")
+		s.ok(nil, "put", "demo/t", src)
+		s.ok(nil, "sync", "demo/t", dst+"/sync")
+		hasMode(t, 0o600, dst+"/sync/a")
 	}
 }
 

@@ -14,12 +14,12 @@ import (
 	"zeph/pkg/client"
 )
 
-// mountShare returns a directory in which every new file is readable by all, and the directory behind it. The option
-// says what happens to a chmod.
-func mountShare(t *testing.T, option string) (share, behind string) {
+// mountShare returns a directory in which every new file is readable by all, and the directory behind it. The options
+// say what happens to a chmod, or how slow it is.
+func mountShare(t *testing.T, options ...string) (share, behind string) {
 	bindfs := testenv.Program(t, "bindfs", "bindfs")
 	share, behind = t.TempDir(), t.TempDir()
-	if out, err := exec.Command(bindfs, option, "--create-with-perms=a+r", behind, share).CombinedOutput(); err != nil {
+	if out, err := exec.Command(bindfs, append(options, "--create-with-perms=a+r", behind, share)...).CombinedOutput(); err != nil {
 		t.Skipf("needs root and FUSE: %v: %s", err, out)
 	}
 	t.Cleanup(func() { noError(t, exec.Command("umount", "--lazy", share).Run()) })

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/internal/disk/blocking"
 	"zeph/internal/disk/durable"
 	"zeph/internal/disk/private"
 )
@@ -157,10 +158,12 @@ func (o *Output) Commit(syncs *durable.Group, publish func(rename func() error) 
 	}
 	var err error
 	if o.old != nil {
-		keepOwner(o.File, o.old)
-		err = o.keepMode()
+		err = blocking.Call(func() error {
+			keepOwner(o.File, o.old)
+			return o.keepMode()
+		})
 	}
-	if err = errors.Join(err, unlessUnsupported(syncs.Sync(o.File)), o.Close()); err != nil {
+	if err = errors.Join(err, unlessUnsupported(syncs.Sync(o.File)), blocking.Call(o.Close)); err != nil {
 		return err
 	}
 	return publish(func() error {

@@ -15,6 +15,7 @@ import (
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/localfile"
+	"zeph/internal/disk/blocking"
 	"zeph/internal/disk/durable"
 	"zeph/internal/disk/filestat"
 	"zeph/pkg/client"
@@ -139,10 +140,12 @@ func (d *destination) fetchOnce(ctx context.Context, p client.Pool, f download, 
 	}
 	info, err := fetch(ctx, p, f.object, sink, limit, func(out *localfile.Output, object *client.State) error {
 		err := out.Commit(syncs, func(rename func() error) error { return d.publish(f, out, object, rename) })
-		if isAbsent(err) && !dir.IsInPlace() {
+		if isAbsent(err) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			return cmp.Or(d.checkRoot(), errDirMoved)
+			if !dir.IsInPlace() {
+				return cmp.Or(d.checkRoot(), errDirMoved)
+			}
 		}
 		return err
 	})
@@ -158,7 +161,7 @@ func (d *destination) publish(f download, out *localfile.Output, object *client.
 		d.hasFixedModes.Store(true)
 	}
 	if f.finish != nil {
-		if err := f.finish(out.Name(), object); err != nil {
+		if err := blocking.Call(func() error { return f.finish(out.Name(), object) }); err != nil {
 			return err
 		}
 	}

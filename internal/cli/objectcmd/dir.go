@@ -18,6 +18,7 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/localfile"
 	"zeph/internal/cli/render"
+	"zeph/internal/disk/blocking"
 	"zeph/internal/text/shell"
 	"zeph/pkg/client"
 )
@@ -124,7 +125,7 @@ func (o *objects) putOne(ctx context.Context, p client.Pool, f *filePair, dirs *
 	}
 	defer in.Close()
 	if in.was != nil {
-		opt.SumXattrs = attrIfPrivate(dirs.statOf(f.path, recordOf(in.was)))
+		blocking.Do(func() { opt.SumXattrs = attrIfPrivate(dirs.statOf(f.path, recordOf(in.was))) })
 	}
 	info, err := p.Put(ctx, f.object, in.sized(), opt)
 	warnOfDiscarded(o.a, p, info)

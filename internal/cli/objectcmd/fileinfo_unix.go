@@ -5,6 +5,7 @@ package objectcmd
 import (
 	"io/fs"
 	"os"
+	"sync"
 	"syscall"
 	"time"
 
@@ -27,3 +28,10 @@ func changeTime(f *os.File) time.Time {
 	}
 	return time.Unix(st.Ctim.Unix())
 }
+
+// umask returns the process's umask. Reading it changes it for a moment, so call this before creating files.
+var umask = sync.OnceValue(func() fs.FileMode {
+	mask := syscall.Umask(0o077)
+	syscall.Umask(mask)
+	return fs.FileMode(mask)
+})

@@ -15,6 +15,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/localfile"
+	"zeph/internal/disk/blocking"
 	"zeph/internal/disk/filestat"
 	"zeph/internal/disk/private"
 	"zeph/internal/run/terminal"
@@ -177,13 +178,13 @@ func isDirectory(ctx context.Context, p client.Pool, name string) bool {
 // and its checksum verified. limit returns the permissions that the file may have.
 func fetch(ctx context.Context, p client.Pool, name string, sink *fileSink,
 	limit func(filestat.Stat) fs.FileMode, finish func(*localfile.Output, *client.State) error) (client.Info, error) {
-	defer sink.discard()
+	defer blocking.Do(sink.discard)
 	var object *client.State
 	var createErr error
 	// The file is created only once its mode is known, because a chmod would not lock out a user who has opened it.
 	info, err := p.GetWithState(ctx, name, sink, func(version *client.State) error {
 		object = version
-		createErr = sink.create(limit(statOfObject(object)))
+		createErr = blocking.Call(func() error { return sink.create(limit(statOfObject(object))) })
 		return createErr
 	})
 	if createErr != nil {
@@ -252,7 +253,7 @@ func (s *fileSink) discard() {
 }
 
 func (s *fileSink) Write(b []byte) (int, error) {
-	n, err := s.w.Write(b)
+	n, err := blocking.Get(func() (int, error) { return s.w.Write(b) })
 	s.bar.Add(n)
 	s.written += n
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/localfile"
+	"zeph/internal/disk/blocking"
 	"zeph/internal/net/buffers"
 	"zeph/internal/run/terminal"
 	"zeph/pkg/client"
@@ -48,6 +49,10 @@ func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
 		context.AfterFunc(ctx, func() { r.CloseWithError(ctx.Err()) })
 		return &input{ReadCloser: r, path: path, size: -1, typed: terminal.Is(a.Stdin)}, nil
 	}
+	return blocking.Get(func() (*input, error) { return openInputFile(a, path) })
+}
+
+func openInputFile(a *app.App, path string) (*input, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, localfile.Error(client.QuoteName(path), localfile.Cause(err))
@@ -76,6 +81,15 @@ func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
 
 // Read fails instead of returning io.EOF if the file has changed, so that a put does not commit a mix of two versions.
 func (in *input) Read(b []byte) (int, error) {
+	if in.file == nil {
+		return in.readNext(b)
+	}
+	return blocking.Get(func() (int, error) { return in.readNext(b) })
+}
+
+func (in *input) Close() error { return blocking.Call(in.ReadCloser.Close) }
+
+func (in *input) readNext(b []byte) (int, error) {
 	n, err := in.ReadCloser.Read(b)
 	in.read += int64(n)
 	if in.sum != nil {

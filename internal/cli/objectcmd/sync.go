@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"sync"
 	"time"
 
@@ -27,7 +28,7 @@ func syncCommand(a *app.App) *cobra.Command {
 			if s.exclude, err = parsePatterns(exclude); err != nil {
 				return cmdline.Usagef(cmd, "--exclude %w", err)
 			}
-			s.limit = parallel.limit()
+			s.limit, s.umask = parallel.limit(), umask()
 			s.objects, s.fails, s.result.Source, s.result.Destination = o, &failures{a: a}, args[0], args[1]
 			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
 				if err := s.resolve(ctx, cmd, c, args[0], args[1]); err != nil {
@@ -45,15 +46,17 @@ func syncCommand(a *app.App) *cobra.Command {
 other is POOL or POOL/PREFIX. If a directory has the name of a pool, write it as ./NAME.
 
 A file is unchanged if its checksum matches the object's. A cache in the user's cache directory, or in
-$ZEPH_CACHE_DIR, saves reading the files that have not been touched since the last sync. On Windows, FAT
-and network file systems, every file is read. --checksum reads all files and objects in any case.
+$ZEPH_CACHE_DIR, saves reading the files that have not been touched since the last sync. On Windows, FAT,
+tmpfs, overlayfs and network file systems, every file is read. --checksum reads all files and objects.
 
 The permissions and modification times of files are preserved, in the attribute file.stat. Symbolic
 links, devices and empty directories are skipped, and new directories get default permissions. Omaps,
 other attributes and other namespaces are not copied; for a backup of a pool, use zeph pool export.
 
-A file is stored without the permissions that a directory in the tree denies, so 0644 in a directory of
-0700 becomes 0600. A download leaves those bits of an existing file in such a directory as they are.
+A new file is stored without the permissions that a directory in the tree denies, so 0644 in a directory
+of 0700 becomes 0600. A download leaves those bits of an existing file in such a directory as they are.
+An object keeps its mode as long as its file has the same one. An unchanged object without a mode does
+not become private because of a directory or the umask. So syncing down and up again changes nothing.
 
 An object that the cluster knows to have lost data is uploaded again, or else is an error.
 
@@ -95,6 +98,7 @@ type syncer struct {
 	dest   *destination
 	modes  modeSupport
 	dirs   dirModes
+	umask  fs.FileMode
 	sums   *sumCache
 
 	top      *sourceDir                   // nil unless this is an upload

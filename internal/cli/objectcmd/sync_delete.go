@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"zeph/internal/cli/cmdline"
+	"zeph/internal/disk/blocking"
 	"zeph/pkg/client"
 	"zeph/pkg/store"
 )
@@ -61,11 +62,11 @@ func (s *syncer) checkNoFile(ctx context.Context, p *filePair) error {
 		return nil // no file can have this name
 	}
 	twin := &filePair{path: filepath.ToSlash(rel), object: p.object}
-	info, err := s.look(twin.path)
+	info, err := blocking.Get(func() (fs.FileInfo, error) { return s.look(twin.path) })
 	if err != nil {
 		return s.fileError(twin, err)
 	}
-	if err := s.top.check(); err != nil {
+	if err := blocking.Call(s.top.check); err != nil {
 		return err
 	}
 	if info == nil || info.IsDir() {
@@ -109,6 +110,11 @@ func (s *syncer) removeFile(ctx context.Context, p *filePair) (syncAction, error
 			return unchanged, err
 		}
 	}
+	return blocking.Get(func() (syncAction, error) { return s.unlink(p) })
+}
+
+// unlink is the part of removeFile that changes the directory.
+func (s *syncer) unlink(p *filePair) (syncAction, error) {
 	err := s.checkListed(p)
 	if err == nil {
 		err = os.Remove(s.local(p.path))

@@ -13,12 +13,10 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"zeph/internal/cli/localfile"
+	"zeph/internal/disk/blocking"
 	"zeph/internal/disk/filestat"
 	"zeph/pkg/client"
 )
-
-// coarsestTime is the resolution of modification times on FAT.
-const coarsestTime = 2 * time.Second
 
 func (s *syncer) fileError(p *filePair, err error) error {
 	if err == nil {
@@ -33,38 +31,13 @@ func (s *syncer) compare(ctx context.Context, p *filePair, object *client.State)
 	if uint64(p.file.size) != object.Size {
 		return false, false, nil
 	}
-	ours, theirs := statOfFile(p.file), statOfObject(object)
-	sameTime := ours.Modified.Equal(theirs.Modified)
-	sameMode := s.hasSameMode(p, theirs)
-	closeInTime := ours.Modified.Sub(theirs.Modified).Abs() < coarsestTime
-	sameStat = (sameTime && sameMode) || (closeInTime && !s.modes.stores(s.local(p.path), p.file))
+	blocking.Do(func() { sameStat = s.hasSameStat(p, statOfObject(object)) })
 	mustRead, err := s.mustRead(ctx, object)
 	if err != nil {
 		return false, false, err
 	}
 	sameData, err = s.sameContent(ctx, p, object, mustRead)
 	return sameData, sameStat, err
-}
-
-// hasSameMode reports whether the destination's mode can stay as it is.
-func (s *syncer) hasSameMode(p *filePair, stored filestat.Stat) bool {
-	if !s.upload {
-		mode := statOfFile(p.file).Mode
-		return !stored.HasMode || mode == stored.Mode || mode == s.modeFor(p, stored)
-	}
-	ours := s.dirs.statOf(p.path, p.file)
-	if stored.IsCurrent || ours.IsPrivate() {
-		return stored.HasMode && ours.Mode == stored.Mode
-	}
-	return true
-}
-
-// modeFor returns the mode that a download gives a pair's file. An outdated stored mode only narrows the file's own.
-func (s *syncer) modeFor(p *filePair, stored filestat.Stat) fs.FileMode {
-	if stored.IsCurrent {
-		return stored.Mode | s.dirs.shielded(p.path)
-	}
-	return (statOfFile(p.file).Mode & stored.Limit()) | s.dirs.shielded(p.path)
 }
 
 // mustRead reports whether only an object's data can show that it matches its file. The stored size, time and checksum
@@ -85,7 +58,7 @@ func (s *syncer) mustRead(ctx context.Context, object *client.State) (bool, erro
 
 // sameContent compares a file with an object's stored checksum, or with its data if mustRead is set.
 func (s *syncer) sameContent(ctx context.Context, p *filePair, object *client.State, mustRead bool) (bool, error) {
-	sum, err := s.sumOfFile(ctx, p)
+	sum, err := blocking.Get(func() (string, error) { return s.sumOfFile(ctx, p) })
 	if !s.upload && errors.Is(err, fs.ErrPermission) { // a download can replace a file that it may not read
 		return false, nil
 	}
@@ -143,15 +116,13 @@ func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error
 		return unchanged, s.fileError(p, errors.New("it is no longer a regular file"))
 	}
 	p.file = recordOf(in.was)
-	stat := s.dirs.statOf(p.path, p.file)
+	var stat filestat.Stat
+	blocking.Do(func() { stat = s.dirs.statOf(p.path, p.file) })
 	if p.listed {
 		object, err := s.p.State(ctx, p.object)
 		var sameData, sameStat bool
 		if err == nil {
-			stored := statOfObject(object)
-			if stored.HasMode && stored.Mode != stat.Mode && !s.modes.stores(s.local(p.path), p.file) {
-				stat.Mode = stored.Mode
-			}
+			blocking.Do(func() { stat = s.statToStore(p, statOfObject(object)) })
 			sameData, sameStat, err = s.compare(ctx, p, object)
 		}
 		switch {
@@ -169,7 +140,8 @@ func (s *syncer) uploadFile(ctx context.Context, p *filePair) (syncAction, error
 		return uploaded, nil
 	}
 	opt := client.PutOptions{Progress: s.fails.bar.Add, SumXattrs: attrOf(stat)}
-	key := s.sums.fileKey(p.path, in.file)
+	var key sumKey
+	blocking.Do(func() { key = s.sums.fileKey(p.path, in.file) })
 	info, err := s.p.Put(ctx, p.object, in.sized(), opt)
 	if err != nil {
 		return unchanged, err
@@ -198,7 +170,7 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	}
 	object, err := s.p.State(ctx, p.object)
 	if err == nil && p.file.exists {
-		err = s.refreshFile(p)
+		err = blocking.Call(func() error { return s.refreshFile(p) })
 	}
 	var sameData, sameStat bool
 	if err == nil && p.file.exists {
@@ -217,10 +189,15 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	case s.result.DryRun:
 		return updated, nil
 	}
+	return blocking.Get(func() (syncAction, error) { return s.updateFile(p, statOfObject(object)) })
+}
+
+// updateFile gives a file that has its object's content the object's time and mode.
+func (s *syncer) updateFile(p *filePair, stored filestat.Stat) (syncAction, error) {
 	if err := s.checkListed(p); err != nil {
 		return unchanged, s.fileError(p, err)
 	}
-	hasTime, err := s.applyStat(p, s.local(p.path), statOfObject(object))
+	hasTime, err := s.applyStat(p, s.local(p.path), stored)
 	if !hasTime {
 		return unchanged, s.fileError(p, err)
 	}
@@ -238,8 +215,8 @@ func (s *syncer) fetch(ctx context.Context, p *filePair) (syncAction, error) {
 		_, err := s.applyStat(p, path, stat)
 		return err
 	}
-	if s.delete && errors.Is(f.check(), syscall.EISDIR) {
-		_ = syscall.Rmdir(f.to) // it is empty, or else the download fails
+	if s.delete && errors.Is(blocking.Call(f.check), syscall.EISDIR) {
+		blocking.Do(func() { _ = syscall.Rmdir(f.to) }) // it is empty, or else the download fails
 	}
 	info, err := s.dest.fetch(ctx, s.p, f, s.fails.bar)
 	p.size = info.Size

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"zeph/internal/disk/blocking"
 	"zeph/pkg/client"
 )
 
@@ -38,7 +39,7 @@ func (s *syncer) transfer(ctx context.Context, p *filePair) (syncAction, error) 
 		return action, err
 	}
 	p.file = fileRecord{} // it must not count as uploaded; see checkNoFile
-	return vanished, s.top.check()
+	return vanished, blocking.Call(s.top.check)
 }
 
 // noteVanished counts a file, directory or object that has vanished, and warns about it.

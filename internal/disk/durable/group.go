@@ -4,6 +4,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"zeph/internal/disk/blocking"
 )
 
 const (
@@ -18,17 +20,13 @@ const (
 	// dirtyPerFile is roughly how many bytes a disk writes in the time of one fsync. A sync of the file system waits for
 	// every user's dirty data, so it is used only while the machine has at most this much for each file of the batch.
 	dirtyPerFile = 256 << 10
-
-	// maxSyncs limits the concurrent calls of fsync, each of which blocks a thread.
-	maxSyncs = 64
 )
 
 // Group makes the files of concurrent callers durable together, like the group commit of a database. An fsync of a
 // small file writes several blocks of metadata and flushes the disk's cache, and a batch shares that work. Where a
 // whole file system cannot be synced safely or quickly, each file gets its own fsync.
 type Group struct {
-	full  int           // number of files that completes a batch
-	turns chan struct{} // semaphore for fsync
+	full int // number of files that completes a batch
 
 	// These are the operating system's, except in tests.
 	dirtyBytes     func() (n int64, known bool)
@@ -53,7 +51,7 @@ type batch struct {
 // NewGroup returns a Group for up to the given number of concurrent callers.
 func NewGroup(callers int) *Group {
 	return &Group{
-		full: callers / 2, turns: make(chan struct{}, maxSyncs),
+		full:       callers / 2,
 		dirtyBytes: dirtyBytes, syncFileSystem: syncFileSystem, syncFile: (*os.File).Sync,
 		canBatch: map[uint64]bool{}, gathering: map[uint64]*batch{},
 	}
@@ -61,7 +59,7 @@ func NewGroup(callers int) *Group {
 
 // Sync is like f.Sync, for a file or directory, but may wait briefly for other callers.
 func (g *Group) Sync(f *os.File) error {
-	info, err := f.Stat()
+	info, err := blocking.Get(f.Stat)
 	if err != nil {
 		return err
 	}
@@ -77,7 +75,7 @@ func (g *Group) Sync(f *os.File) error {
 	if !b.isDurable {
 		return g.syncAlone(f)
 	}
-	return writeError(f)
+	return blocking.Call(func() error { return writeError(f) })
 }
 
 // join adds a file to the batch of its device. It returns nil if the file must be synced alone.
@@ -119,13 +117,13 @@ func (g *Group) lead(f *os.File, device uint64, b *batch) error {
 	g.mu.Unlock()
 
 	// An error may belong to any file of the file system, so each caller then finds out about its own.
-	if !g.isWorthSyncingAll(b) || g.syncFileSystem(f) != nil {
+	if !g.isWorthSyncingAll(b) || blocking.Call(func() error { return g.syncFileSystem(f) }) != nil {
 		close(b.done)
 		return g.syncAlone(f)
 	}
 	// This fsync is part of the batch's sync. Before Linux 5.17, syncfs does not report a failed journal, and on ext4
 	// without a journal it writes some metadata after it has flushed the disk's cache.
-	err := g.syncFile(f)
+	err := g.syncAlone(f)
 	b.isDurable = err == nil
 	close(b.done)
 	return err
@@ -140,9 +138,7 @@ func (g *Group) isWorthSyncingAll(b *batch) bool {
 }
 
 func (g *Group) syncAlone(f *os.File) error {
-	g.turns <- struct{}{}
-	defer func() { <-g.turns }()
-	return g.syncFile(f)
+	return blocking.Call(func() error { return g.syncFile(f) })
 }
 
 // SyncDir is like the function SyncDir, but may wait briefly for other callers.

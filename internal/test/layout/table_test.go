@@ -22,6 +22,7 @@ internal/text/shell                         pure  -                             
 internal/text/advice                        pure  -                                         -
 internal/run/lastlines                      io    -                                         -
 internal/disk/private                       io    -                                         -
+internal/disk/blocking                      io    -                                         -
 internal/disk/filestat                      io    -                                         -
 internal/run/closedpipe                     io    -                                         -
 internal/text/mapfile                       pure  text/textfile                             -
@@ -106,7 +107,7 @@ internal/test/bubble                        io    -                             
 internal/net/messenger/messengertest        io    net/messenger,net/messenger/messengertest/script,test/bubble  -
 internal/disk/diskspace                     io    -                                         unix
 internal/disk/filesystem                    io    -                                         -
-internal/disk/durable                       io    disk/filesystem                           unix
+internal/disk/durable                       io    disk/filesystem,disk/blocking             unix
 internal/net/cutgate                        io    net/messenger                             -
 internal/disk/blockio                       io    disk/diskspace                            unix
 internal/disk/blockio/powerloss             io    disk/blockio                              -
