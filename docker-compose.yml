@@ -1,6 +1,7 @@
 # Three monitors and six OSDs on three hosts in two racks, each in a container with its own addresses.
 #
-#   docker compose up -d --build                    start the cluster; its data outlives the containers
+#   scripts/up.sh                                   start the cluster with the web UI and the relay, and write zeph.yaml
+#   docker compose up -d --build                    start only the cluster; its data outlives the containers
 #   docker compose --profile demo up -d --build     the same, with the web UI on port 9283 and the relay
 #   docker compose exec client zeph status          print its state
 #   docker compose exec client zeph chaos cut h1    partition a host for ten minutes, or until zeph chaos heal
@@ -11,12 +12,13 @@
 #   docker compose --profile s3 up -d               also start the S3 gateway on port 9000
 #   docker compose down -v                          remove everything, data included; repeat any --profile
 #
-# With Compose 1.29, the command is docker-compose.
+# With Compose 1.29, the command is docker-compose. If others use the same Docker engine, start with scripts/up.sh,
+# which keeps your cluster apart from theirs.
 #
 # The cluster requires keys, which the daemons and the "client" service have; the README shows how the host gets one.
 # A cluster that is created with ZEPH_AUTH=none docker compose up -d --build also admits clients without a key.
 #
-# If no image can be pulled: run make image-binaries, and put ZEPH_BUILD_TARGET=local in front of the first command.
+# If no image can be pulled: run make image-binaries, and put ZEPH_BUILD_TARGET=local in front of the command.
 
 x-service: &service
   read_only: true
@@ -31,7 +33,7 @@ x-service: &service
 
 x-zeph: &zeph
   <<: *service
-  image: zeph:${ZEPH_VERSION:-latest}
+  image: zeph:${ZEPH_VERSION:-latest}${ZEPH_TAG_SUFFIX:-}
   pull_policy: never # the setup service builds it
 
 x-mon: &mon
@@ -190,7 +192,12 @@ services:
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_PAGE_PORT:-9283}:9283"]
     depends_on: {mon-a: {condition: service_started}}
-    environment: {<<: *env, ZEPH_KEYRING: /keys, ZEPH_COURSE: "${ZEPH_COURSE:-true}", ZEPH_DEPLOYMENT: compose}
+    environment:
+      <<: *env
+      ZEPH_KEYRING: /keys
+      ZEPH_COURSE: "${ZEPH_COURSE:-true}"
+      ZEPH_DEPLOYMENT: compose
+      ZEPH_PAGE_PORT: "${ZEPH_PAGE_PORT:-9283}"
     volumes: ["cluster:/cluster:ro", "faults:/faults", "keys:/keys:ro", "tmp:/tmp"]
 
   # The S3 gateway. It has no access key until you create one, or set the first two variables below in .env:
@@ -215,14 +222,14 @@ services:
       ZEPH_S3_MASTER_KEY: "${ZEPH_S3_MASTER_KEY:-}"
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "tmp:/tmp"] # uploads are spooled there
 
-  # Keeps its data until the container is removed.
+  # Keeps its data until the container is removed. After a change in deploy/prometheus, start it with --build.
   prometheus:
     <<: *service
     profiles: [metrics]
-    image: ${ZEPH_PROMETHEUS_IMAGE:-prom/prometheus:v3.13.2}
+    build: {context: deploy/prometheus, args: {IMAGE: "${ZEPH_PROMETHEUS_IMAGE:-prom/prometheus:v3.13.2}"}}
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_PROMETHEUS_PORT:-9090}:9090"]
-    volumes: ["./deploy/prometheus:/etc/prometheus:ro", "/prometheus"]
+    volumes: ["/prometheus"]
 
 networks:
   public: {ipam: {config: [{subnet: "${ZEPH_PUBLIC_NETWORK:-10.77.1.0/24}"}]}}

@@ -47,6 +47,7 @@ plan() {
 case ${1:-}/$# in
 binary/3)
 	run_go build -ldflags="-s -w -funcalign=16 -X zeph/internal/run/daemon.release=$3" -o "$2/zeph" ./cmd/image
+	chmod 755 "$2" "$2/zeph" # whatever the umask, the image's user must be able to run it
 	for link in zeph-mon zeph-osd zeph-kube zeph-s3 s3; do ln -s zeph "$2/$link"; done
 	;;
 plan/2) plan "$2" ;;

@@ -303,6 +303,7 @@ test-all:
         run:
           - TestWalks/compose
           - TestWalks/compose-advice
+          - TestWalks/compose-clones
           - TestWalks/compose-operations
           - TestWalks/compose-slips
           - TestWalks/container

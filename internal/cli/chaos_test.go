@@ -183,6 +183,9 @@ func TestScriptsFindZeph(t *testing.T) {
 			t.Errorf("%s without a zeph: %s", name, out)
 		}
 	}
+	if out := script("kill-osd.sh"); runtime.GOOS == "linux" && !strings.Contains(out, "cat: ") { // the fake has no image file
+		t.Errorf("Docker's error is hidden: %s", out)
+	}
 	for _, image := range []string{"old", "rebuilt"} {
 		if err := os.WriteFile(filepath.Join(clone, "image"), []byte(image), 0o644); err != nil {
 			t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"zeph/internal/net/socks"
-	"zeph/internal/text/advice"
+	"zeph/internal/text/shell"
 )
 
 // proxyAdvice is what to do about a proxy that accepts no connections.
@@ -50,6 +50,5 @@ func composeAdvice(dir string) string {
 	if err != nil || !bytes.Contains(text, []byte("ZEPH_RELAY_ADDRESS")) {
 		return ""
 	}
-	return "; under Docker Compose: docker compose --profile demo up -d --build && " +
-		advice.ComposeClusterFile + "; if its setup fails: docker compose logs setup"
+	return "; under Docker Compose: " + shell.Quote(filepath.Join(dir, "scripts", "up.sh"))
 }

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"fmt"
 	"net"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -21,6 +22,9 @@ import (
 // composeLinkCommand prints the link on the host of a Compose cluster, even if the host has no key.
 const composeLinkCommand = "docker compose exec serve " + weblink.Command
 
+// pagePortVariable holds the port on which a Compose cluster publishes its web UI.
+const pagePortVariable = "ZEPH_PAGE_PORT"
+
 func serveLinkCommand(a *app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "link [URL]",
@@ -29,7 +33,8 @@ func serveLinkCommand(a *app.App) *cobra.Command {
 the web UI with the server's key. It stays the same until that key changes.
 
 Select the same cluster and key as for "zeph serve". URL is the address at which your browser reaches
-the web UI. By default, it is the lab's web UI, or else http://` + defaultListen + `.`,
+the web UI. By default, it is the lab's web UI, or else http://` + defaultListen + `, whose port
+$` + pagePortVariable + ` replaces.`,
 		Example: "  zeph serve link\n  zeph serve link --name client.page https://zeph.example.com\n  " + composeLinkCommand,
 		Args:    cobra.MaximumNArgs(1),
 	}
@@ -47,6 +52,8 @@ the web UI. By default, it is the lab's web UI, or else http://` + defaultListen
 			address = args[0]
 		} else if l := labOf(path); l != nil && l.PageAddress() != "" {
 			address = l.PageAddress()
+		} else if port := os.Getenv(pagePortVariable); port != "" {
+			address = "http://127.0.0.1:" + port
 		}
 		if _, err := weblink.ParseAddress(address); err != nil {
 			return cmdline.Usagef(cmd, "%w", err)

@@ -43,6 +43,7 @@ clone() {
 local_binaries() {
 	mkdir -p dist/image # the walk "compose" covers the build inside a container
 	CGO_ENABLED=0 go -C "$CHECKOUT" build -buildvcs=false -o "$PWD/dist/image/zeph" ./cmd/zeph
+	chmod 755 dist/image dist/image/zeph # as scripts/image-build.sh does
 	for name in zeph-mon zeph-osd; do ln -s zeph dist/image/$name; done
 	touch dist/ca-certificates.crt
 }

@@ -10,7 +10,7 @@ export PATH=~/bin:/usr/sbin:/usr/bin:/sbin:/bin XDG_CACHE_HOME=~/.cache DOCKER_B
 
 # lines NAME... reads one line into each variable, and fails if the README has gained a step.
 lines() { for name; do read -r "$name"; done && fails read -r; }
-lines up config define <<<"$(text README.md 'up -d --build')"
+lines up define <<<"$(text README.md 'scripts/up.sh')"
 lines create put get status <<<"$(text README.md 'zeph put')"
 lines trace <<<"$(text README.md 'zeph trace')"
 lines kill <<<"$(text README.md 'kill-osd.sh')"
@@ -66,16 +66,16 @@ reconnect() {
 rejected "$create" 'command not found'
 twice "$define"
 rejected "$create" 'does not exist'
-step "$(grep -o 'docker compose build' "$OUTPUT")"
+printed "$up"
+interrupted "$up" printed Built
 rejected "$create" 'no cluster file'
 start=$(advice 'under Docker Compose')
-rejected "$config" 'not running' # like an interruption, this leaves an empty file
+: >zeph.yaml # as a failed redirection leaves it
 rejected "$create" 'is empty'
 test "$(advice 'under Docker Compose')" = "$start"
 interrupted "$up" printed Started
 step "$start"
 step "$up"
-step "$config"
 has 6
 
 # Storing data.
@@ -148,7 +148,6 @@ step "$add"
 has 8
 step "${down/ -v/}"
 step "$up"
-step "$config"
 await intact
 step "$add"
 has 8
@@ -157,33 +156,29 @@ intact
 # Without the profile h4, its containers keep the old cluster's bootstrap key.
 step "${down/ --profile h4/}" || true
 rejected "$up" setup
-rejected "$config" 'not running'
-rejected "$create" 'is empty'
-follow 'if its setup fails'
+follow 'if its setup failed'
 printed 'left from an earlier cluster'
 follow 'under Docker Compose'
 step "$up"
-step "$config"
 step "$add"
 has 8
 
 # Without any profile, the new cluster has the old keys, the old relay, and a host h4 that it does not know.
 step 'docker compose down -v' || true
 step "$up"
-step "$config"
 await says 'osd  6 up' zeph status
 step "$add"
 rejected "$wait" 'earlier cluster'
 follow 'empty ones'
 has 8
 
-# An old zeph.yaml is left if the last step is interrupted.
+# An old zeph.yaml is left if the last step is interrupted, and the next start too.
 cp zeph.yaml ~/old.yaml
 interrupted "$down" fails says h4-osd-40 docker ps -a
 twice "$down"
 test -z "$(docker ps -aq)$(docker volume ls -q)"
-mv ~/old.yaml zeph.yaml
 step "$up"
+mv ~/old.yaml zeph.yaml
 rejected "$create" 'zeph relay config'
 follow 'under Docker Compose'
 step "$create"

@@ -10,15 +10,15 @@ export PATH=~/bin:/usr/sbin:/usr/bin:/sbin:/bin XDG_CACHE_HOME=~/.cache DOCKER_B
 fails command -v zeph
 
 # The README has the same blocks as the page, so they run only once.
-start=$(text docs/start/compose.md 'up -d --build')
-test "$(text README.md 'up -d --build')" = "$start"
+start=$(text docs/start/compose.md 'scripts/up.sh')
+test "$(text README.md 'scripts/up.sh')" = "$start"
 test "$(text README.md 'zeph put')" = "$(text docs/start/compose.md 'zeph put')"
 test "$(text README.md 'kill-osd.sh')" = "$(text docs/start/compose.md 'kill-osd.sh')"
 test "$(text README.md 'host wait')" = "$(text docs/start/compose.md 'host wait')"
 test "$(text README.md 'host drain')" = "$(text docs/start/compose.md 'host drain')"
 test "$(text README.md 'down -v')" = "$(text docs/start/compose.md 'down -v')"
 
-block docs/start/compose.md 'up -d --build'
+block docs/start/compose.md 'scripts/up.sh'
 printed 'FROM golang'
 before 'zeph status' 'await says "osd  6 up, 6 in" zeph status && await clean'
 block docs/start/compose.md 'zeph put'

@@ -84,8 +84,7 @@ echo 'Compose'
 cd compose
 local_binaries
 echo 'from an earlier cluster' >zeph.yaml
-DOCKER_BUILDKIT=0 ZEPH_BUILD_TARGET=local docker compose --profile demo up -d --build
-eval "$(text README.md 'up -d --build' | grep 'relay config')"
+DOCKER_BUILDKIT=0 ZEPH_BUILD_TARGET=local eval "$(text README.md 'scripts/up.sh' | head -n 1)"
 await says 'osd  6 up, 6 in' zeph status
 plant
 await curl -fsS http://127.0.0.1:9283/readyz
@@ -94,4 +93,4 @@ docker compose logs >compose.log
 fails grep -Ff /srv/stranger/secrets compose.log
 test "$(docker compose exec -T serve zeph serve link)" = "$(zeph serve link)"
 docker compose exec -T relay zeph relay config >keyless.yaml
-says "$(text README.md 'up -d --build' | grep 'relay config')" zeph --cluster keyless.yaml cat private/known
+says "$(text docs/operate/compose.md 'relay config --with-key' | grep 'relay config')" zeph --cluster keyless.yaml cat private/known

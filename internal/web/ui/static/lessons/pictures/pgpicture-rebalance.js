@@ -16,8 +16,7 @@ export const newcomer = { host: 'h3', names: ['osd.6', 'osd.7'] }
 /** Blocks of commands from the README. A test compares them. */
 const commands = {
   'Start a cluster': [
-    'docker compose --profile demo up -d --build',
-    'rm -f zeph.yaml && (umask 077 && docker compose exec -T relay zeph relay config --with-key >zeph.yaml)',
+    'scripts/up.sh',
     'zeph_dir=$PWD; zeph() { "$zeph_dir/scripts/zeph.sh" "$@"; }',
   ],
   'Put and get': ['zeph pool create demo', 'zeph put demo/docs/ docs', 'zeph get -r demo/docs/ ~/docs-copy', 'zeph status'],
