@@ -256,6 +256,9 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 		}
 		rule.Claims = append(rule.Claims, wire.Setting{Name: name, Value: value})
 	}
+	if slices.Contains(rule.Claims, emailOptOut) && rule.claim("email") == "" {
+		return outcome{}, errors.New("email_verified=optional applies only to a rule with the claim email")
+	}
 	if rule.claim("iss") == "" || rule.claim("aud") == "" || len(rule.Claims) < 3 {
 		return outcome{}, errors.New("expected the claims iss, aud and one more, such as groups=writers or sub=…; otherwise any user of the issuer could log in")
 	}

@@ -5,23 +5,34 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/text/shell"
 	"zeph/pkg/wire"
 )
+
+// emailOptOut in a rule is not a claim that tokens must have. It admits those without email_verified.
+var emailOptOut = wire.Setting{Name: "email_verified", Value: "optional"}
 
 // covers reports whether a token contains all of the rule's claims. A multi-valued claim matches if it includes the
 // rule's value.
 func (r *authRule) covers(token []wire.Claim) bool {
-	missing := func(c wire.Setting) bool { return !slices.Contains(valuesOf(token, c.Name), c.Value) }
+	missing := func(c wire.Setting) bool {
+		return c != emailOptOut && !slices.Contains(valuesOf(token, c.Name), c.Value)
+	}
 	return !slices.ContainsFunc(r.Claims, missing)
 }
 
 // objection explains why the rule rejects a token even though the token has all the claims that the rule requires. It
-// returns "" if the rule accepts the token.
-func (r *authRule) objection(token []wire.Claim) string {
+// returns "" if the rule, which belongs to the named entity, accepts the token.
+func (r *authRule) objection(entity string, token []wire.Claim) string {
 	for _, c := range r.Claims {
 		if flag := unverified(token, c.Name); flag != "" {
 			return fmt.Sprintf("the issuer has not verified its %s (%s is not true)", c.Name, flag)
 		}
+	}
+	isVouchedFor := valuesOf(token, "email_verified") != nil || valuesOf(token, "xms_edov") != nil
+	if r.claim("email") != "" && !isVouchedFor && !slices.Contains(r.Claims, emailOptOut) {
+		return "its token does not say that the email is verified (it has no email_verified); if the issuer's users " +
+			"cannot choose their addresses, an administrator can allow that: " + r.optOutCommand(entity)
 	}
 	// If the token has several audiences or was issued to another application, the rule must name the authorized party
 	// (azp). Otherwise another application that holds the token could replay it to log in to this cluster.
@@ -34,10 +45,18 @@ func (r *authRule) objection(token []wire.Claim) string {
 	return ""
 }
 
+// optOutCommand returns the command that adds a rule like r, but with emailOptOut.
+func (r *authRule) optOutCommand(entity string) string {
+	words := []string{"zeph auth trust", shell.Quote(entity)}
+	for _, c := range append(slices.Clone(r.Claims), emailOptOut) {
+		words = append(words, shell.Quote(c.Name+"="+c.Value))
+	}
+	return fmt.Sprintf("%s ttl=%ds", strings.Join(words, " "), r.TTL)
+}
+
 // unverified returns the name of the token's flag that marks the named claim as unverified, or "" if there is none.
 // OpenID Connect defines email_verified and phone_number_verified, and Entra ID uses xms_edov for email addresses. Some
-// issuers send the flag as a string rather than a boolean. A missing flag does not make the claim unverified, because
-// Okta omits the flag from most ID tokens.
+// issuers send the flag as a string rather than a boolean. A missing flag says nothing either way.
 func unverified(token []wire.Claim, name string) string {
 	for _, c := range token {
 		isFlag := c.Name == name+"_verified" || (name == "email" && c.Name == "xms_edov")
@@ -69,7 +88,7 @@ func (e *authEntity) loginTTL(token []wire.Claim) (ttl uint32, why string) {
 		if !r.covers(token) {
 			continue
 		}
-		if objection := r.objection(token); objection != "" {
+		if objection := r.objection(e.Name, token); objection != "" {
 			why = objection
 		} else {
 			ttl = max(ttl, r.TTL)

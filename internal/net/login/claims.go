@@ -45,7 +45,7 @@ func parseClaims(payload []byte) (claims, error) {
 		}
 		texts := textsOf(value)
 		if len(texts) == 0 && strings.HasSuffix(name, "_verified") {
-			// Trust rules accept a token that has no flag such as email_verified, so dropping a null or malformed flag
+			// A trust rule may accept a token that has no flag such as email_verified, so dropping a null or malformed flag
 			// would let the token through. Treat such a flag as false instead.
 			texts = []string{"false"}
 		}

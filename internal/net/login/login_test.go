@@ -327,7 +327,7 @@ func TestAnyParty(t *testing.T) {
 }
 
 // TestVerifiedFlags checks that email_verified is parsed as true or false regardless of its JSON type. The flag must
-// never be dropped, because an email claim without the flag is accepted.
+// never be dropped, because an email claim without the flag may be accepted.
 func TestVerifiedFlags(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]string{
