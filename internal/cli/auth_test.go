@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -73,6 +74,54 @@ func TestRotatedKeyIsNotLost(t *testing.T) {
 	if code != cmdline.ExitFailed || !strings.HasPrefix(stdout, "[client.app]\n\tkey = ") || !strings.Contains(stderr, "/none/app.keyring") {
 		t.Errorf("exit code %d, stdout %q, stderr %q", code, stdout, stderr)
 	}
+}
+
+// TestRotateOwnKey checks that the new key replaces the old one in the file that it came from, and nothing else.
+func TestRotateOwnKey(t *testing.T) {
+	t.Parallel()
+	const cluster = "fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11\nmons: {a: {control: \"tcp://127.0.0.1:1\"}}\n"
+	old := auth.Entry{Name: "client.app", Key: auth.NewKey(), Cluster: []auth.ClusterPublic{auth.NewClusterKey().Public()}}
+	ring := "# ours\n" + string((&auth.Keyring{Entries: []auth.Entry{old}}).Encode())
+	inline := cluster + "keyring: |\n  " + strings.NewReplacer("\n", "\n  ", "\t", "").Replace(ring)
+	for _, c := range []struct {
+		file, text, flags string
+		isReplaced        bool
+	}{
+		{"zeph.client.app.keyring", ring, "--name client.app", true},
+		{"zeph.yaml", inline, "", true},
+		{"zeph.client.app.keyring", ring, "--name client.app --out -", false},
+		{"zeph.client.app.keyring", ring, "", false}, // the administrator rotates it
+	} {
+		dir := t.TempDir()
+		file := filepath.Join(dir, c.file)
+		err := errors.Join(os.WriteFile(filepath.Join(dir, "zeph.yaml"), []byte(cluster), 0o600), os.WriteFile(file, []byte(c.text), 0o600))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var key string
+		a := &app.App{Stdout: io.Discard, Stderr: t.Output(), Connect: func(context.Context, *app.App) (app.Commander, error) {
+			return rotating{key: &key}, nil
+		}}
+		code := runApp(t.Context(), a, append(strings.Fields("auth rotate client.app "+c.flags), "--cluster", filepath.Join(dir, "zeph.yaml")))
+		want := c.text
+		if c.isReplaced {
+			want = strings.Replace(want, old.Key.Text(), key, 1)
+		}
+		if got, _ := os.ReadFile(file); code != cmdline.ExitDone || string(got) != want {
+			t.Errorf("%s %s: exit code %d, file %q, want %q", c.file, c.flags, code, got, want)
+		}
+	}
+}
+
+// rotating is a cluster that accepts a rotation. It records the new key.
+type rotating struct {
+	recorded
+	key *string
+}
+
+func (r rotating) MonCommand(_ context.Context, _ string, args map[string]string) ([]byte, string, error) {
+	*r.key = args["key"]
+	return []byte(`{"entity": "client.app", "key": "` + *r.key + `"}`), "", nil
 }
 
 // lostReply is a cluster whose replies never arrive. It records the key that it was sent.

@@ -15,6 +15,11 @@ func (l *Lab) Connect(ctx context.Context) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	return l.connectWith(ctx, cluster)
+}
+
+// connectWith is like Connect, with the keys that cluster selects.
+func (l *Lab) connectWith(ctx context.Context, cluster *realtime.Cluster) (*client.Client, error) {
 	s, err := l.load()
 	if err != nil {
 		return nil, err

@@ -103,7 +103,7 @@ func (u *startup) run(ctx context.Context) error {
 	if err := u.startAll(limited); err != nil {
 		return err
 	}
-	conn, err := u.opts.dial()(limited, u.l)
+	conn, err := u.connect(limited)
 	if err != nil {
 		return err
 	}
@@ -356,7 +356,7 @@ func (u *startup) cleanUp() error {
 	}
 	if !u.isNew {
 		if u.s != nil && len(u.started) > 0 {
-			err = errors.Join(err, u.l.save(u.s), runninglab.Unregister(u.l.dir))
+			err = errors.Join(err, u.l.save(u.s))
 		}
 		if u.s != nil && !u.s.Complete {
 			err = errors.Join(err, fmt.Errorf("the data is kept in %s, and the next start will resume with it", u.l.dir))

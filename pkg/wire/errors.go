@@ -183,6 +183,9 @@ type Error struct {
 	// The request needs a key, although the cluster may serve other requests without one. Unlike Keys, it does not
 	// mean that the sender is locked out.
 	Privileged bool `cbor:"65,keyasint,omitzero"`
+
+	// With the code "no access", the sender's key is not its entity's current one. Release 0.13 does not set it.
+	UnknownKey bool `cbor:"171,keyasint,omitzero"`
 }
 
 // WantsKey returns the error for a sender that must authenticate but has not. It uses a code that release 0.1

@@ -1,15 +1,19 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/net/auth"
+	"zeph/internal/run/realtime"
 	"zeph/internal/text/advice"
 	"zeph/internal/text/shell"
 	"zeph/pkg/client"
@@ -67,7 +71,10 @@ const privilegedAdvice = "select the administrator's keyring: --keyring FILE\n" 
 
 // adviseOnKeys suggests a next step for a request that was rejected because of a missing key or insufficient caps.
 func (a *App) adviseOnKeys(err error) error {
+	rejection, _ := errors.AsType[*wire.Error](err)
 	switch {
+	case rejection != nil && rejection.UnknownKey:
+		return cmdline.WithAdvice(err, "%s", a.staleKeyAdvice())
 	case client.WantsKey(err) && a.ClientName() == auth.AdminName:
 		return cmdline.WithAdvice(err, "select its keyring: --keyring FILE; if the key is lost, print it on a monitor's host: zeph --keyring DATA/keyring auth get %s", auth.AdminName)
 	case client.WantsKey(err):
@@ -76,6 +83,28 @@ func (a *App) adviseOnKeys(err error) error {
 		return err
 	}
 	return cmdline.WithAdvice(err, "to see your caps: zeph whoami; an administrator can change them: zeph auth caps")
+}
+
+// staleKeyAdvice says how to replace a key that the monitors have rejected, without using that key.
+func (a *App) staleKeyAdvice() string {
+	const generic = "select a current keyring: --keyring FILE"
+	cluster, path, err := a.ReadCluster()
+	if err != nil {
+		return generic
+	}
+	o := a.Options()
+	o.Name = cmp.Or(o.Name, cluster.Keys.OnlyClient())
+	if o.Entity() != auth.AdminName {
+		return generic + "; an administrator prints one: zeph auth get " + shell.Quote(o.Entity())
+	}
+	const fetch = "zeph --cluster %s --keyring %s auth get " + auth.AdminName + " --out %s"
+	mons, own := realtime.KeyringOf(path, auth.MonName), realtime.KeyringOf(path, auth.AdminName)
+	if _, err := os.Stat(mons); err == nil && cluster.Keys.Inline == nil {
+		own = cluster.Keys.Files(auth.AdminName)[0]
+		return "to restore it: " + fmt.Sprintf(fetch, shell.Quote(path), shell.Quote(mons), shell.Quote(own))
+	}
+	return "to restore it, run this on a monitor's host: " + fmt.Sprintf(fetch, "FILE", "DATA/keyring", filepath.Base(own)) +
+		"\n  under Docker Compose: " + advice.ComposeRestoreKey
 }
 
 // ClientName returns the name that this client uses.

@@ -57,7 +57,7 @@ Caps use Ceph's syntax:
 func authGetCommand(a *app.App) *cobra.Command {
 	var out string
 	cmd := entityCommand(a, "get NAME", "Print the keyring of a client or daemon", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
-		return printKeyring(a, cmd, "auth get", app.Arguments{"name": args[0]}, out)
+		return printKeyring(a, cmd, "auth get", app.Arguments{"name": args[0]}, out, nil)
 	})
 	return addOut(cmd, &out)
 }
@@ -103,7 +103,7 @@ func authCreateCommand(a *app.App) *cobra.Command {
 		if keyOnly {
 			return printKey(a, cmd, "auth get-or-create", asked)
 		}
-		return printKeyring(a, cmd, "auth get-or-create", asked, out)
+		return printKeyring(a, cmd, "auth get-or-create", asked, out, nil)
 	})
 	cmd.Long = cmd.Short + ".\n" + capsHelp
 	cmd.Example = "  zeph auth get-or-create client.app mon 'allow r' osd 'allow rw pool=app' --out app.keyring"
@@ -137,14 +137,6 @@ func authCapsCommand(a *app.App) *cobra.Command {
 	cmd.Long = cmd.Short + ".\n" + capsHelp
 	cmd.Example = "  zeph auth caps client.app mon 'allow r' osd 'allow r pool=app'"
 	return addForce(cmd)
-}
-
-func authRotateCommand(a *app.App) *cobra.Command {
-	var out string
-	cmd := entityCommand(a, "rotate NAME", "Give a client a new key and print its keyring; the old key stops working immediately", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
-		return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": args[0], "key": auth.NewKey().Text()}, out)
-	})
-	return addOut(cmd, &out)
 }
 
 func authRemoveCommand(a *app.App) *cobra.Command {
@@ -190,9 +182,9 @@ services. If a claim is a list, it must contain VALUE. A login lasts 8 hours unl
 ttl, such as ttl=2h. A NAME can have several rules, of which one must match. Repeating a rule
 replaces its ttl.
 
-A rule on email rejects tokens whose email_verified is false; add email_verified=true to also reject
-tokens without that claim. A token whose azp differs from its audience requires a rule with
-azp=VALUE.`
+A rule on email requires the token's email_verified to be true. If the provider omits that claim, and
+its users cannot choose their addresses, add email_verified=optional. A token whose azp differs from
+its audience requires a rule with azp=VALUE.`
 	cmd.Example = "  zeph auth trust client.app iss=https://example.okta.com/oauth2/default aud=0oa1 groups=app-writers ttl=2h"
 	return cmd
 }
@@ -283,8 +275,9 @@ func noKeyOf(e *status.AuthEntity) error {
 	return fmt.Errorf("%s has no key: users and services log in as it", render.Plain(e.Entity))
 }
 
-// printKeyring sends a command that returns an entity and writes its keyring to a file, or to stdout for "-".
-func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Arguments, out string) error {
+// printKeyring sends a command that returns an entity and writes its keyring to a file, or to stdout for "-". If store
+// is not nil, it is called as soon as the command has succeeded.
+func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Arguments, out string, store func() error) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		e, err := app.Ask[status.AuthEntity](ctx, c, name, args)
 		if name == "auth rotate" && errors.Is(err, client.ErrUnknown) { // this process may hold the only valid key
@@ -295,6 +288,10 @@ func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Argument
 		if err != nil {
 			return err
 		}
+		var storeErr error // does not keep the key from being printed
+		if store != nil {
+			storeErr = store()
+		}
 		warnOfDeadCaps(a, e)
 		entry, err := entryOf(e)
 		if err != nil {
@@ -303,7 +300,7 @@ func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Argument
 		text := (&auth.Keyring{Entries: []auth.Entry{*entry}}).Encode()
 		if out == "-" {
 			private.Output(a.Stdout)
-			return a.Print(keyringResult{e, text})
+			return errors.Join(a.Print(keyringResult{e, text}), storeErr)
 		}
 		if err := saveKeyring(a, out, entry); err != nil {
 			if name == "auth rotate" { // do not lose the new key: the user may need it for the next command

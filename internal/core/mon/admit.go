@@ -102,7 +102,12 @@ func (s *State) unknownKey(a *asker) *wire.Error {
 			}
 		}
 	}
-	return wire.NoAccess.Errorf("%v has a key that the monitors do not know; %s", a.entity, next)
+	if a.name() == "client.admin" { // there may be no other client that can read keys
+		next = "a monitor's keyring can fetch the correct one"
+	}
+	err := wire.NoAccess.Errorf("%v has a key that the monitors do not know; %s", a.entity, next)
+	err.UnknownKey = true
+	return err
 }
 
 // commandNeeds returns the permissions that a command requires. Unknown commands require none and are rejected later.

@@ -1,0 +1,125 @@
+package authcmd
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"zeph/internal/cli/app"
+	"zeph/internal/cli/cmdline"
+	"zeph/internal/cli/localfile"
+	"zeph/internal/cli/render"
+	"zeph/internal/net/auth"
+	"zeph/internal/text/advice"
+)
+
+func authRotateCommand(a *app.App) *cobra.Command {
+	var out string
+	cmd := entityCommand(a, "rotate NAME", "Give a client a new key and print its keyring; the old key stops working immediately", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+		name, key := args[0], auth.NewKey()
+		own := findOwnKey(a, name)
+		if own == nil || cmd.Flags().Changed("out") {
+			return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": name, "key": key.Text()}, out, nil)
+		}
+		if err := own.checkReplaceable(); err != nil {
+			err = fmt.Errorf("auth rotate: refused: this command uses the key of %s, and could not store the new one: %w", name, err)
+			return cmdline.WithAdvice(err, "to write it to another file, add --out FILE; to print it, add --out -")
+		}
+		return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": name, "key": key.Text()}, out, func() error {
+			if err := own.replace(key); err != nil {
+				return err
+			}
+			fmt.Fprintf(a.Stderr, "stored the new key of %s in %s; restart the programs that use the old one%s\n",
+				render.Plain(name), render.OneLine(own.file), own.howToRestart)
+			return nil
+		})
+	})
+	cmd.Long = cmd.Short + `.
+
+If this command itself uses that key, it also replaces the key in the file that it came from, unless
+you give --out.`
+	return addOut(cmd, &out)
+}
+
+// ownKey is the key with which this command connects.
+type ownKey struct {
+	key          auth.Key
+	file         string // a keyring, a key file or the cluster file
+	howToRestart string // ends the advice to restart the programs that use the key; may be empty
+}
+
+// findOwnKey returns nil unless this command connects with the key of the named entity. It leaves errors to the
+// attempt to connect.
+func findOwnKey(a *app.App, name string) *ownKey {
+	cluster, path, err := a.ReadCluster()
+	if err != nil {
+		return nil
+	}
+	keys, o := &cluster.Keys, a.Options()
+	if a.KeyFile == "" {
+		o.Name = cmp.Or(o.Name, keys.OnlyClient())
+	}
+	if o.Entity() != name {
+		return nil
+	}
+	if a.KeyFile != "" {
+		return &ownKey{file: a.KeyFile}
+	}
+	if ring, err := auth.ReadKeyring(keys.Path); err == nil {
+		if _, isMonitors := ring.Entry(auth.MonName); isMonitors { // the command connects with the cluster key
+			return nil
+		}
+	}
+	e, err := keys.Find(name)
+	switch {
+	case err != nil, len(e.Ticket) > 0: // a login does not depend on the entity's key
+		return nil
+	case e == keys.Inline:
+		return &ownKey{e.Key, path, "; under Docker Compose: " + advice.ComposeRestoreKey}
+	}
+	for _, file := range keys.Files(name) {
+		if ring, err := auth.ReadKeyring(file); err == nil {
+			if _, ok := ring.Entry(name); ok {
+				return &ownKey{key: e.Key, file: file}
+			}
+		}
+	}
+	return nil
+}
+
+// read returns the file's content, which has the key.
+func (k *ownKey) read() ([]byte, error) {
+	text, err := replacedContent(k.file)
+	switch {
+	case err != nil:
+		return nil, localfile.Error(k.file, localfile.Cause(err))
+	case k.key.IsZero() || !bytes.Contains(text, []byte(k.key.Text())):
+		return nil, localfile.Error(k.file, errors.New("it is not a plain keyring or cluster file"))
+	}
+	return text, nil
+}
+
+// checkReplaceable returns an error if replace is known to fail.
+func (k *ownKey) checkReplaceable() error {
+	if _, err := k.read(); err != nil {
+		return err
+	}
+	f, err := localfile.CreateWithin(k.file, localfile.OwnerOnly)
+	if err != nil {
+		return localfile.Error(k.file, localfile.Cause(err))
+	}
+	f.Discard()
+	return nil
+}
+
+// replace changes only the key. The rest of the file, its mode and its owner stay, because others may depend on them.
+func (k *ownKey) replace(key auth.Key) error {
+	text, err := k.read()
+	if err != nil {
+		return err
+	}
+	return localfile.Write(k.file, bytes.ReplaceAll(text, []byte(k.key.Text()), []byte(key.Text())))
+}
