@@ -99,7 +99,7 @@ ci:
       - TestStudies/0.4
   - name: walks
     packages: [./internal/test/manual]
-    run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose]
+    run: [TestWalks/readme, TestWalks/quick-start, TestWalks/compose, TestWalks/lab-on-server]
   - name: injected-faults
     packages: [./internal/cli]
     run: [TestFaultsAndObservers, TestFaultCommands, TestSlowDiskTakesFewThreads]
@@ -260,6 +260,7 @@ test-all:
           - TestWalks/readme
           - TestWalks/quick-start
           - TestWalks/by-hand
+          - TestWalks/lab-on-server
           - TestWalks/clients
           - TestWalks/minio
           - TestWalks/placement

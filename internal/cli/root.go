@@ -136,11 +136,15 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	return root
 }
 
-// trackStart makes cmd and all its subcommands set p.began as soon as their run function is called.
+// trackStart makes cmd and all its subcommands note that they have begun as soon as their run function is
+// called. It also applies the checks that all commands share.
 func (p *program) trackStart(cmd *cobra.Command) {
 	if inner := cmd.RunE; inner != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			p.began = true
+			p.began, p.app.Destructive = true, cmdline.NeedsCertainCluster(cmd)
+			if err := cmdline.CheckPaths(cmd, args); err != nil {
+				return err
+			}
 			return inner(cmd, args)
 		}
 	}

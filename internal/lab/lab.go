@@ -5,8 +5,6 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
-
-	"zeph/internal/run/runninglab"
 )
 
 // Lab is a cluster of processes on this machine, with all of its data under one directory.
@@ -60,7 +58,7 @@ func (l *Lab) List() ([]Daemon, error) {
 // Down stops all daemons with SIGTERM, falling back to SIGKILL after a timeout. The data is kept. It returns an
 // error if a daemon may still be running.
 func (l *Lab) Down(ctx context.Context) error {
-	err := l.update(ctx, func(s *state) error {
+	return l.update(ctx, func(s *state) error {
 		err := errors.Join(l.removeNetworkFaults(s), l.FaultList().Clear())
 		for _, d := range s.Daemons {
 			err = errors.Join(err, d.endTwin(), d.checkUnlocked())
@@ -82,10 +80,6 @@ func (l *Lab) Down(ctx context.Context) error {
 		}
 		return errors.Join(err, terminate(ctx, withProcess(s.s3()), exitTimeout), terminate(ctx, append(osds, withProcess(s.page())...), exitTimeout), terminate(ctx, mons, exitTimeout), l.removeNetwork())
 	})
-	if err != nil {
-		return err
-	}
-	return runninglab.Unregister(l.dir)
 }
 
 // Mend undoes all faults on running daemons: partitions, hung disks, pauses and duplicate OSD instances (see Twin).

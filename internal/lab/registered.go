@@ -1,10 +1,6 @@
 package lab
 
-import (
-	"path/filepath"
-
-	"zeph/internal/run/runninglab"
-)
+import "zeph/internal/run/runninglab"
 
 // ErrNotRunning means that none of the user's labs is running.
 var ErrNotRunning = runninglab.ErrNone
@@ -29,10 +25,4 @@ func RunningLabs() ([]*Lab, error) {
 }
 
 // DefaultDir returns the lab directory to use when the user does not name one.
-func DefaultDir() (string, error) {
-	dir, err := runninglab.StateDir()
-	if err != nil {
-		return "", err
-	}
-	return filepath.Join(dir, "lab"), nil
-}
+func DefaultDir() (string, error) { return runninglab.DefaultDir() }

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"errors"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -44,7 +45,7 @@ func TestFoundFromCron(t *testing.T) {
 			t.Errorf("started with %v, seen with %v: found %d times, %v", envs[0], envs[1], found, err)
 		}
 		setAll(t, envs[0])
-		if err := l.Down(t.Context()); err != nil {
+		if err := errors.Join(l.Down(t.Context()), l.Remove()); err != nil {
 			t.Error(err)
 		}
 		for _, env := range envs {

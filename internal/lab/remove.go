@@ -13,6 +13,7 @@ import (
 	"zeph/internal/disk/durable"
 	"zeph/internal/net/auth"
 	"zeph/internal/run/realtime"
+	"zeph/internal/run/runninglab"
 )
 
 // Remove deletes a stopped lab's data, and then its directory. It keeps files that the lab did not create, and in that
@@ -36,7 +37,7 @@ func (l *Lab) Remove() error {
 	if err := l.removeOwnFiles(s); err != nil {
 		return err
 	}
-	return l.removeLock()
+	return errors.Join(runninglab.Unregister(l.dir), l.removeLock())
 }
 
 // removeOwnFiles removes everything that the lab has created, except for its lock. It removes lab.json last, so that it

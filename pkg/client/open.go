@@ -21,9 +21,12 @@ import (
 
 // OpenOptions configures Open. Zero values select the same defaults as the command line.
 type OpenOptions struct {
-	// ClusterFile is the path of the cluster file. By default Open tries $ZEPH_CLUSTER, ./zeph.yaml, the running lab's
-	// file and InstalledClusterFile, in that order.
+	// ClusterFile is the path of the cluster file. By default Open tries $ZEPH_CLUSTER and ./zeph.yaml, and then uses
+	// the running lab's file or InstalledClusterFile. If the machine has both, it fails instead of guessing.
 	ClusterFile string
+	// Destructive makes Open also fail if the lab beside an installed cluster has stopped, but has not been removed. Set
+	// it if the program destroys data, and may have been meant for that lab.
+	Destructive bool
 	// Keyring is the path of a keyring file or a directory of keyring files. By default Open tries $ZEPH_KEYRING, the
 	// keyrings next to the cluster file, and the keyring saved by a previous login, in that order.
 	Keyring string
@@ -127,15 +130,13 @@ func (e *OpenError) Unwrap() error { return e.Err }
 // ReadCluster finds and reads the cluster file, and also returns its path.
 func (o *OpenOptions) ReadCluster() (c *Cluster, path string, err error) {
 	if path = cmp.Or(o.ClusterFile, SelectedClusterFile()); path == "" {
-		dir, err := runninglab.Lab()
-		_, installed := os.Stat(InstalledClusterFile)
-		switch {
+		path, err = runninglab.Choose(InstalledClusterFile, o.Destructive)
+		switch both, isAmbiguous := errors.AsType[*runninglab.AmbiguousError](err); {
 		case err == nil:
-			path = runninglab.ClusterFile(dir)
+		case isAmbiguous:
+			return nil, "", &OpenError{err, both.Advice()}
 		case !errors.Is(err, runninglab.ErrNone):
 			return nil, "", &OpenError{err, "select one: ZEPH_CLUSTER=DIR/zeph.yaml"}
-		case installed == nil:
-			path = InstalledClusterFile
 		default:
 			err = fmt.Errorf("no cluster file: $ZEPH_CLUSTER is not set, there is no ./zeph.yaml, and %w", err)
 			return nil, "", &OpenError{err, "to start a lab: zeph lab up" + composeAdvice(".")}

@@ -86,6 +86,20 @@ class TestClusterFile(unittest.TestCase):
                 mock.patch("os.listdir", return_value=["gone", "b"]), mock.patch("zeph._lab._has_daemon", return_value=True):
             self.assertEqual(["/lab"], _lab.running())
 
+    def test_a_lab_beside_an_installed_cluster(self) -> None:
+        self.read(FLOW.encode())
+        lab = os.path.join(self.folder, "lab")
+        os.mkdir(lab)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(lab)
+        with mock.patch.dict(os.environ, ZEPH_CLUSTER=""), mock.patch("zeph._cluster.INSTALLED", self.path):
+            with mock.patch("zeph._lab.running", return_value=[lab]), self.assertRaises(errors.Failed) as caught:
+                _cluster.find()
+            self.assertIn(f"installed one ({self.path}) or the running lab in {lab}", str(caught.exception))
+            for labs in [], [self.folder]:  # in the second case, the lab's own file is installed
+                with mock.patch("zeph._lab.running", return_value=labs):
+                    self.assertEqual(self.path, _cluster.find().path)
+
     def test_without_a_cluster(self) -> None:
         nowhere = {"HOME": self.folder, "XDG_RUNTIME_DIR": self.folder, "XDG_STATE_HOME": self.folder}
         with mock.patch.dict(os.environ, nowhere), mock.patch("os.path.exists", return_value=False), \

@@ -73,13 +73,17 @@ def find(path: Optional[str] = None) -> ClusterFile:
 
 
 def _default() -> str:
-    """Returns the path of ./zeph.yaml, or of the running lab's file, or of the installed one."""
-    if _is_empty("zeph.yaml") and len(labs := _lab.running()) == 1:     # as left by a failed command's redirection
-        logging.getLogger("zeph").warning("zeph: ./zeph.yaml is empty, so the running lab is used; remove the file")
-        return os.path.join(labs[0], "zeph.yaml")
-    if os.path.lexists("zeph.yaml"):  # a dangling link is an error, not a reason to use another cluster
+    """Returns the path of ./zeph.yaml, or else of the running lab's file or the installed one, unless there are both."""
+    is_leftover = _is_empty("zeph.yaml") and len(_lab.running()) == 1     # as left by a failed command's redirection
+    if os.path.lexists("zeph.yaml") and not is_leftover:  # a dangling link is an error, not a reason to use another cluster
         return "zeph.yaml"
     labs = _lab.running()
+    if os.path.exists(INSTALLED) and (others := [lab for lab in labs if not _is_installed(lab)]):
+        raise errors.Failed(f"no cluster is selected, and this could mean the installed one ({INSTALLED}) or the running lab in "
+                            f"{' or '.join(others)} (select one: export ZEPH_CLUSTER={shlex.quote(INSTALLED)}, "
+                            f"or export ZEPH_CLUSTER={shlex.quote(os.path.join(others[0], 'zeph.yaml'))})")
+    if is_leftover:
+        logging.getLogger("zeph").warning("zeph: ./zeph.yaml is empty, so the running lab is used; remove the file")
     if len(labs) > 1:
         raise errors.Failed(f"{len(labs)} labs are running: {', '.join(labs)} (select one: ZEPH_CLUSTER=DIR/zeph.yaml)")
     if labs:
@@ -87,6 +91,15 @@ def _default() -> str:
     if os.path.exists(INSTALLED):
         return INSTALLED
     raise errors.Failed("no cluster file: $ZEPH_CLUSTER is not set, there is no ./zeph.yaml, and no lab is running (to start a lab: zeph lab up)")
+
+
+def _is_installed(lab: str) -> bool:
+    """Reports whether the installed cluster file is a link to the lab's, or a copy of it."""
+    try:
+        with open(INSTALLED, "rb") as theirs, open(os.path.join(lab, "zeph.yaml"), "rb") as ours:
+            return theirs.read() == ours.read()
+    except OSError:
+        return False
 
 
 def _is_empty(path: str) -> bool:

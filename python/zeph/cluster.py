@@ -17,8 +17,8 @@ def connect(cluster: str | None = None, *, name: str | None = None, keyring: str
             timeout: float = DEFAULT_TIMEOUT) -> Cluster:
     """Connects to a cluster, by default to the one that the command line uses.
 
-    cluster: path of the cluster file. Default: $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab, then
-             /etc/zeph/zeph.yaml
+    cluster: path of the cluster file. Default: $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab or
+             /etc/zeph/zeph.yaml. If there are both, the call fails
     name:    whose key to use, such as "bob" or "client.bob". Default: the only client in the keyring, or admin
     keyring: path of a keyring, or of a directory of keyrings. Default: $ZEPH_KEYRING, then next to the cluster file
     timeout: limit for each request in seconds. An OSD failure that is resolved within it goes unnoticed. Only the

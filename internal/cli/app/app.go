@@ -36,6 +36,8 @@ type App struct {
 	Open    func(context.Context, *App) (*client.Client, error) // connects for object operations
 	// Observer implements Observe. It is nil on systems without labs.
 	Observer func(hasTrouble bool) ([]view.Daemon, []view.Fault)
+	// Destructive is set if the command must not guess between the installed cluster and a lab that has stopped.
+	Destructive bool
 	// SkipCompletions is set if the command line is known not to be a shell's request for completions.
 	SkipCompletions bool
 
@@ -59,7 +61,7 @@ func (a *App) givenTimeout() time.Duration {
 // AddFlags adds the global flags to the root command and resets them to their defaults.
 func (a *App) AddFlags(root *cobra.Command) {
 	root.PersistentFlags().VarP(&a.Output, "output", "o", "output `FORMAT`: "+strings.Join(render.FormatNames, ", "))
-	root.PersistentFlags().StringVar(&a.Cluster, "cluster", "", "cluster `FILE` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab's, then /etc/zeph/zeph.yaml)")
+	root.PersistentFlags().StringVar(&a.Cluster, "cluster", "", "cluster `FILE` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab's or /etc/zeph/zeph.yaml)")
 	root.PersistentFlags().StringVar(&a.Name, "name", "", "`NAME` to connect as, such as client.bob (default client.admin)")
 	root.PersistentFlags().StringVar(&a.keyring, "keyring", "", "keyring `FILE`, or a directory of keyrings (default $ZEPH_KEYRING, then next to the cluster file)")
 	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", defaultTimeout, "timeout for each request to the cluster")

@@ -19,7 +19,7 @@ import (
 
 // Options returns the options for connecting to the cluster.
 func (a *App) Options() client.OpenOptions {
-	return client.OpenOptions{ClusterFile: a.Cluster, Keyring: a.keyring, KeyFile: a.KeyFile, Config: client.Config{
+	return client.OpenOptions{ClusterFile: a.Cluster, Destructive: a.Destructive, Keyring: a.keyring, KeyFile: a.KeyFile, Config: client.Config{
 		Name: a.Name, Timeout: a.givenTimeout(), Software: "zeph " + ThisBuild().Version,
 		OnWaiting: a.waitPrinter(), RefuseQuota: !a.waitQuota,
 	}}
@@ -35,11 +35,11 @@ func (a *App) ReadCluster() (*realtime.Cluster, string, error) {
 
 // OpenClient connects to the cluster. The client reports on stderr whenever an operation has to wait.
 func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
-	if _, err := os.Lstat("zeph.yaml"); err == nil && cmp.Or(a.Cluster, client.SelectedClusterFile()) == "" {
-		a.Warn("./zeph.yaml is empty, so this command uses the running lab; to silence this, remove the file")
-	}
 	a.WarnOfBuffers()
 	c, err := client.Open(ctx, func(o *client.OpenOptions) { *o = a.Options() })
+	if _, missing := os.Lstat("zeph.yaml"); err == nil && missing == nil && cmp.Or(a.Cluster, client.SelectedClusterFile()) == "" {
+		a.Warn("./zeph.yaml is empty, so this command uses the running lab; to silence this, remove the file")
+	}
 	if err == nil && c.Cluster().Keys.Inline != nil {
 		a.warnIfExposed(cmp.Or(a.Cluster, client.SelectedClusterFile(), client.InstalledClusterFile))
 	}

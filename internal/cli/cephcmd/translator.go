@@ -206,6 +206,9 @@ func (tr *translator) runTranslation(ctx context.Context, t *translation, answer
 	if t.out == "" || t.out == "-" {
 		return run()
 	}
+	if err := cmdline.CheckLocal(tr.zeph.Root(), t.out); err != nil {
+		return err
+	}
 	f, err := localfile.Create(t.out)
 	if err != nil {
 		return localfile.Unwritable(t.out, err)

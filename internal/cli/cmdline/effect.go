@@ -11,7 +11,7 @@ import (
 // Looking lists the read-only commands, which change neither a cluster nor any file. Commands with a --watch flag are
 // implicitly read-only. All others are assumed to change something.
 var Looking = strings.Split("audit head,audit verify,auth get,auth get-key,cat,chaos ls,chaos table,chaos verify,config get,"+
-	"crush compile,crush decompile,crush dump,crush test,crush tree,crush why,durability,log,ls,map diff,mon dump,mon file,mon ok-to-stop,omap get,omap ls,"+
+	"crush compile,crush decompile,crush dump,crush test,crush tree,crush why,du,durability,log,ls,map diff,mon dump,mon file,mon ok-to-stop,omap get,omap ls,"+
 	"osd dump,osd erasure-code-profile get,osd ok-to-stop,osd safe-to-destroy,pg list-inconsistent,pg unfound list,place compare,place object,place pgs,pool get,"+
 	"backup ls,backup verify,balancer eval,balancer hold,balancer optimize,pool autoscale-status,"+
 	"serve link,sim scenarios,snap diff,snap ls,stat,version,watch,watchers,whatif,whoami,xattr get,xattr ls", ",")
@@ -36,6 +36,20 @@ func EffectOf(cmd *cobra.Command) Effect {
 		return Destroys
 	}
 	return Changes
+}
+
+// NeedsCertainCluster reports whether a command that has been parsed would do harm on another cluster than the user
+// meant. Those are the commands with a --yes flag, except for the forms that cron jobs run routinely.
+func NeedsCertainCluster(cmd *cobra.Command) bool {
+	yes := cmd.Flags().Lookup("yes")
+	if yes == nil {
+		return false
+	}
+	switch strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ") {
+	case "backup create", "snap create", "sync":
+		return yes.Changed || cmd.Flags().Changed("delete")
+	}
+	return true
 }
 
 // NearestVerb returns the subcommand that the user probably meant by word, or "" if there is none. It suggests a

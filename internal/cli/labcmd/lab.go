@@ -144,6 +144,14 @@ func warnIfShadowed(a *app.App, dir string) {
 	}
 }
 
+// adviseOnChoice prints the line that selects a lab, if commands could otherwise also mean the installed cluster.
+func adviseOnChoice(a *app.App, l *lab.Lab) {
+	if os.Getenv("ZEPH_CLUSTER") != l.ClusterFile() && runninglab.HasRival(l.Dir(), client.InstalledClusterFile) {
+		fmt.Fprintf(a.Stderr, "this machine also has an installed cluster (%s), so commands need to be told which one to use; "+
+			"for the lab:\n  export ZEPH_CLUSTER=%s\n", client.InstalledClusterFile, shell.Quote(l.ClusterFile()))
+	}
+}
+
 func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 	var opts lab.Options
 	var settings []string

@@ -68,6 +68,7 @@ func upLab(ctx context.Context, a *app.App, opts lab.Options) error {
 
 // printStarted describes a lab that has just started, unless the output is text, where the progress has done so.
 func printStarted(a *app.App, l *lab.Lab) error {
+	adviseOnChoice(a, l)
 	if a.Output == render.FormatTable {
 		return nil
 	}
@@ -94,6 +95,7 @@ func reportRunning(a *app.App, opts lab.Options, running *lab.RunningError) erro
 	if a.Output == render.FormatTable {
 		fmt.Fprintln(a.Stderr, "the lab is already running")
 	}
+	adviseOnChoice(a, l)
 	return printLab(a, l)
 }
 

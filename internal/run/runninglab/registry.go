@@ -16,9 +16,8 @@ import (
 	"zeph/internal/disk/durable"
 )
 
-// A registry is a directory with one file for each lab that the user has started and not taken down. The file contains
-// the path of the lab's directory. The registry is only a hint: whether a lab is running is determined from its
-// processes.
+// A registry is a directory with one file for each lab that the user has started and not removed. The file contains the
+// path of the lab's directory. Whether a lab is running is determined from its processes.
 
 // Registries returns the user's registries. One, $XDG_RUNTIME_DIR/zeph/labs, belongs to the login session. The other is
 // in the user's state directory and outlives the session. A lab is registered in both, because programs started by cron
@@ -60,8 +59,16 @@ func StateDir() (string, error) {
 // FolderHash returns a short hash of a directory's path.
 func FolderHash(dir string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:16] }
 
-// Register adds a lab to every writable registry. It returns an error if no registry is writable.
+// Register adds a lab to every writable registry. It returns an error if no registry is writable. It also drops the
+// labs whose directories were deleted, so that the registries do not grow.
 func Register(dir string) error {
+	others, _ := registered() // a failure only postpones that
+	for _, other := range others {
+		// A lab registers before it writes lab.json, so only a missing directory shows that it is gone.
+		if _, err := os.Stat(other); errors.Is(err, fs.ErrNotExist) {
+			Unregister(other)
+		}
+	}
 	err := errors.New("this user has neither a home directory nor a login session")
 	registered := false
 	for _, reg := range Registries() {
@@ -73,6 +80,12 @@ func Register(dir string) error {
 		return nil
 	}
 	return err
+}
+
+// isRemoved reports whether dir no longer holds a lab.
+func isRemoved(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "lab.json"))
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
 
 func addToRegistry(reg, dir string) error {

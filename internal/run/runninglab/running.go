@@ -2,7 +2,8 @@
 // connect to the running lab. Package lab starts and stops labs.
 //
 //	running.go    Labs and Lab: the directories of the running labs
-//	registry.go   where labs are registered while they run
+//	choice.go     Choose: a lab, or the installed cluster
+//	registry.go   where labs are registered until they are removed
 //	process_*.go  what the OS reports about a process
 //	ps.go         how a process is identified outside Linux
 //	folder*.go    directory ids, which tell a copy from the original

@@ -116,7 +116,7 @@ pkg/store/disk/internal/journal             io    disk/blockio,disk/durable     
 internal/run/consensus                      io    core,net/messenger,disk/boltmeta,disk/durable,text/units,core/raftrecord,run/lastlines  raft,hclog,bbolt
 pkg/store/disk                              io    store,store/disk/internal/journal,disk/boltmeta,disk/durable,net/buffers,run/lastlines  bbolt,xxhash,btree
 internal/run/realtime                       io    core,net/socks,net/connlimit,store,disk/durable,text/yamlfile,core/compat,run/lastlines  yaml,unix
-internal/run/runninglab                     io    disk/durable,text/textfile                -
+internal/run/runninglab                     io    disk/durable,text/shell,text/textfile     -
 internal/run/moncache                       io    run/realtime,status,run/runninglab        -
 pkg/client/internal/archive                 io    store,disk/filestat                       xxhash
 internal/net/monpoll                        io    wire                                      -
