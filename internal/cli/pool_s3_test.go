@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"os"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/test/bubble"
@@ -19,9 +22,9 @@ func s3Shell(t *testing.T) (s *shell, run func(line string) string) {
 		run("snap create " + pool + " empty --yes")
 	}
 	run("xattr set s3/runs s3.format 1")
-	run("omap set s3/keys alice secret")
-	run("omap set s3/buckets logs {}")
-	run(`omap set s3/buckets photos {"data_pool":"s3-data"}`)
+	run("omap set s3/keys alice secret --force")
+	run("omap set s3/buckets logs {} --force")
+	run(`omap set s3/buckets photos {"data_pool":"s3-data"} --force`)
 	run("xattr set s3-data/0abc-1.cat.jpg -n photos s3.key cat.jpg")
 	return s, run
 }
@@ -70,7 +73,7 @@ func TestRollBackPoolOfBuckets(t *testing.T) {
 	t.Parallel()
 	s, run := s3Shell(t)
 	run("snap create s3 monday")
-	run("omap rm s3/keys alice")
+	run("omap rm s3/keys alice --force")
 	for line, want := range map[string]string{
 		"-r s3 monday --yes":            "zeph-s3 restore --pool s3 --snap monday",
 		"-r s3 monday --dry-run":        "zeph-s3 restore --pool s3 --snap monday",
@@ -89,15 +92,110 @@ func TestRollBackPoolOfBuckets(t *testing.T) {
 	run("xattr set s3/state k v -n app")
 	run("snap rollback -r s3 -n app monday --yes")
 	s.fails(cmdline.ExitFailed, "not found", "stat", "s3/state", "-n", "app")
-	run("omap rm s3/buckets photos")
+	run("omap rm s3/buckets photos --force")
 	s.fails(cmdline.ExitFailed, "belongs to an S3 gateway", "snap", "rollback", "-r", "s3", "-n", "photos", "monday", "--yes")
 
 	// Only the snapshot shows that this was a gateway's pool.
-	run("rm s3/runs")
+	run("rm s3/runs --force")
 	s.fails(cmdline.ExitFailed, "belongs to an S3 gateway", "snap", "rollback", "-r", "s3", "monday", "--yes")
 
 	// Another program may keep its objects in the same pool.
 	run("xattr set s3/notes/today k v")
 	run("snap rollback -r s3/notes monday --yes")
 	s.fails(cmdline.ExitFailed, "not found", "stat", "s3/notes/today")
+}
+
+// gatewayChanges has, for each object command that is not read-only, the arguments with which it would change a gateway's
+// objects. A command that cannot do so has none, and a comment that says why.
+var gatewayChanges = map[string][]string{
+	"put":         {"s3/keys site/keys", "s3 site", "s3/keys site/keys --offset 1", "s3/index.0of16 site/keys -n photos"},
+	"append":      {"s3/keys site/keys", "s3-data/0abc-1.cat.jpg site/keys -n photos"},
+	"cas":         {"s3/kms site/keys --absent"},
+	"truncate":    {"s3/keys 0"},
+	"cp":          {"s3/keys s3/keys --snap monday", "-r s3 s3 --snap monday", "-r s3-data s3-data --snap monday"},
+	"sync":        {"site s3 --delete", "site s3 -n photos --delete", "site s3-data -n photos --delete"},
+	"xattr set":   {"s3/runs s3.format 2"},
+	"xattr rm":    {"s3/runs s3.format"},
+	"omap set":    {"s3/keys eve secret"},
+	"omap rm":     {"s3/buckets logs"},
+	"omap clear":  {"s3/keys"},
+	"pool import": {"s3.tar s3", "s3.tar s3 --overwrite", "s3.tar s3 --object keys --overwrite"},
+	"pool copy":   {"s3 s3 --snap monday --overwrite", "s3-data s3-data --snap monday --overwrite"},
+	"rm": {
+		"s3/buckets", "-r s3 --yes", "-r --prefix s3/k --yes", "-r s3 -n photos --yes", "-r s3-data --all-namespaces --yes",
+	},
+
+	"snap rollback": nil, // has no --force; see TestRollBackPoolOfBuckets
+	"get":           nil, // writes only files
+	"pool export":   nil, // likewise
+	"notify":        nil, // stores nothing
+	"trace":         nil, // likewise
+	"gc":            nil, // removes only chunks that belong to no object
+	"bench write":   nil, // uses names of its own, as do the next three
+
+	"bench overwrite": nil, "bench read": nil, "bench mixed": nil,
+}
+
+func TestEveryCommandSparesTheGateway(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s, run := s3Shell(t)
+	if err := os.Mkdir("site", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	run("get s3/keys site/keys")
+	run("omap set s3/index.0of16 ccat.jpg {} -n photos --force")
+	run("snap create s3 monday")
+	run("snap create s3-data monday")
+	run("pool export s3 s3.tar")
+	state := func() string {
+		return run("stat s3/runs s3/keys s3/buckets") + run("stat s3/index.0of16 s3-data/0abc-1.cat.jpg -n photos") + run("ls s3")
+	}
+	before := state()
+	var walk func(cmd *cobra.Command)
+	walk = func(cmd *cobra.Command) {
+		for _, sub := range cmd.Commands() {
+			walk(sub)
+		}
+		path := strings.TrimPrefix(cmd.CommandPath(), "zeph ")
+		isForObjects := cmd.Flags().ShorthandLookup("n") != nil && cmd.Flags().Lookup("namespace") != nil
+		if !isForObjects || cmdline.EffectOf(cmd) == cmdline.Looks {
+			return
+		}
+		lines, isListed := gatewayChanges[path]
+		if hasForce := cmd.Flags().Lookup("force") != nil; !isListed || hasForce != (lines != nil) {
+			t.Errorf("zeph %s: open its pool with poolToChange, wrap it in withForce, and add it to gatewayChanges", path)
+		}
+		for _, line := range lines {
+			s.fails(cmdline.ExitFailed, "to go ahead anyway, add --force", strings.Fields(path+" "+line)...)
+		}
+	}
+	walk(Command())
+	s.fails(cmdline.ExitFailed, "add --force", "rados", "-p", "s3", "rm", "keys")
+	if after := state(); after != before {
+		t.Errorf("a rejected command has had an effect:\n%s\nwas\n%s", after, before)
+	}
+
+	// Other programs' objects, downloads and additions to a data pool need no flag.
+	for _, line := range []string{
+		"sync site s3 -n app --delete", "rm -r s3 -n app --yes", "sync site s3/www --delete", "rm -r s3/www --yes",
+		"put s3/notes site/keys", "put demo/keys site/keys", "sync s3 copy", "pool copy demo s3-data",
+		"rados -p s3 rm keys --force", "sync site s3 --delete --force",
+	} {
+		run(line)
+	}
+}
+
+// TestOrdinaryPutAsksNothing uses a pool that accepts no request, so the error shows which one was sent first.
+func TestOrdinaryPutAsksNothing(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newShell(t)
+		s.c.Command(nil, "pool create", client.Args{"name": "unfit", "pg_num": "2", "size": "5", "min_size": "4"})
+		for line, asks := range map[string]bool{"put unfit/cat.jpg -": false, "put unfit/cat.jpg - -n photos": false, "put unfit/keys -": true} {
+			_, said, code := s.run(nil, strings.Fields(line)...)
+			if code == cmdline.ExitDone || strings.Contains(said, "cannot tell whether this would change") != asks {
+				t.Errorf("zeph %s: exit code %d\n%s", line, code, said)
+			}
+		}
+	})
 }

@@ -128,7 +128,7 @@ func TestExportKeepsTheOldArchive(t *testing.T) {
 	s, dir := newShell(t), t.TempDir()
 	file := dir + "/demo.tar"
 	s.ok([]byte("data"), "put", "demo/a", "-", "-n", "tenant")
-	s.fails(cmdline.ExitDone, "may be from different moments", "pool", "export", "demo", file)
+	s.fails(cmdline.ExitDone, "from a temporary snapshot", "pool", "export", "demo", file)
 	before := treeOf(t, dir)
 	s.fails(cmdline.ExitFailed, "no such snapshot", "pool", "export", "demo", file, "--snap", "typo")
 	s.fails(cmdline.ExitUsage, "would not be compressed", "pool", "export", "demo", file+".zst")

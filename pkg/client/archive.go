@@ -29,6 +29,10 @@ type ArchiveOptions struct {
 	// it is read with ReportUnsaved, so the caller must keep the record. Import ignores it.
 	Unreadable func(namespace, name string)
 
+	// Reached, if not nil, is called with each object that Export has saved or has failed to read, one call at a time.
+	// Import ignores it.
+	Reached func(namespace, name string)
+
 	// ReportUnsaved makes Import and VerifyArchive count the objects that the export passed to Unreadable as failures.
 	// Export ignores it.
 	ReportUnsaved bool

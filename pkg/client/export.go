@@ -24,7 +24,7 @@ import (
 //
 // Memory does not grow with the pool. An omap of more than 1 MiB passes through a temporary file.
 func (p Pool) Export(ctx context.Context, w io.Writer, opt ArchiveOptions) (ArchiveResult, error) {
-	e := &exporter{p: p, tally: tally{done: opt.Done}, budget: newBudget(), unreadable: opt.Unreadable}
+	e := &exporter{p: p, tally: tally{done: opt.Done}, budget: newBudget(), unreadable: opt.Unreadable, reached: opt.Reached}
 	e.Pool, e.Created = p.name, time.Now().UTC().Truncate(time.Second)
 	if p.snap != 0 {
 		snaps, err := p.Snaps(ctx)
@@ -71,7 +71,7 @@ type exporter struct {
 	w      *archive.Writer
 	budget budget
 
-	unreadable func(namespace, name string) // see ArchiveOptions
+	unreadable, reached func(namespace, name string) // see ArchiveOptions
 }
 
 // exported is an object on its way into the archive.
@@ -163,6 +163,9 @@ func (e *exporter) write(ctx context.Context, x *exported) error {
 	}
 	if errors.Is(x.err, ErrNotFound) {
 		return nil // the object was removed after it was listed, or its first put has not finished
+	}
+	if e.reached != nil {
+		e.reached(x.Namespace, x.Name)
 	}
 	err := x.err
 	if err != nil {

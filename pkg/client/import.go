@@ -23,6 +23,9 @@ type ImportOptions struct {
 	ArchiveOptions
 	Overwrite    bool // replace existing objects that differ
 	SkipExisting bool // leave existing objects as they are, without comparing them
+
+	// OverwriteOnly, if not nil, limits Overwrite to this namespace. In the others, a difference remains a failure.
+	OverwriteOnly *string
 }
 
 // Import restores the objects of an archive that Export wrote, into their original namespaces. It verifies each object
@@ -291,6 +294,7 @@ func (im *importer) inspect(ctx context.Context, p Pool, o *archive.Object) (*he
 	h := c.head
 	im.lookFirst.Store(h == nil || h.stored)
 	differs := differences(o, &c.Object)
+	overwrites := im.opt.Overwrite && (im.opt.OverwriteOnly == nil || *im.opt.OverwriteOnly == o.Namespace)
 	sameTimeAndLayout := c.Modified == o.Modified && c.Layout == o.Layout
 	switch {
 	case errors.Is(err, ErrNotFound):
@@ -301,11 +305,11 @@ func (im *importer) inspect(ctx context.Context, p Pool, o *archive.Object) (*he
 		return new(head), restored, p.removeHalfImported(ctx, o.Name, h)
 	case im.opt.SkipExisting:
 		return nil, skipped, nil
-	case err == nil && len(differs) == 0 && (!im.opt.Overwrite || sameTimeAndLayout):
+	case err == nil && len(differs) == 0 && (!overwrites || sameTimeAndLayout):
 		return nil, identical, nil
-	case !im.opt.Overwrite && err != nil:
+	case !overwrites && err != nil:
 		return nil, 0, fmt.Errorf("%w, but is unreadable: %v", ErrExists, err)
-	case !im.opt.Overwrite:
+	case !overwrites:
 		return nil, 0, fmt.Errorf("%w, and differs in its %s", ErrExists, strings.Join(differs, ", "))
 	case h == nil:
 		h, _, err = p.readHeadToReplace(ctx, o.Name)

@@ -28,7 +28,7 @@ import (
 
 // PoolCommands returns the subcommands of "zeph pool" that move a pool's objects.
 func PoolCommands(a *app.App) []*cobra.Command {
-	return []*cobra.Command{withSnap(exportCommand(a)), importCommand(a), withSnap(poolCopyCommand(a))}
+	return []*cobra.Command{withSnap(exportCommand(a)), withForce(importCommand(a)), withForce(withSnap(poolCopyCommand(a)))}
 }
 
 // archiveJob is the state of one export, import or copy.
@@ -36,6 +36,13 @@ type archiveJob struct {
 	*objects
 	opt   client.ImportOptions
 	fails *failures
+
+	everywhere bool // --all-namespaces
+
+	// See fromCut.
+	isTemporary bool    // the source is a temporary snapshot
+	whyLive     error   // why there is no snapshot; nil if there is one
+	expected    *census // nil if there is a snapshot
 }
 
 // archiveCommand returns a command that works on all namespaces unless --namespace selects one.
@@ -46,6 +53,12 @@ func archiveCommand(a *app.App, use, short string, args cobra.PositionalArgs, ru
 			return cmdline.Usagef(cmd, "--overwrite and --skip-existing are mutually exclusive")
 		}
 		j.objects, j.opt.Namespace, j.opt.Prefix = o, o.onlyNamespace(cmd), client.UnquoteName(j.opt.Prefix)
+		if j.everywhere && !j.opt.Overwrite {
+			return cmdline.Usagef(cmd, "--all-namespaces requires --overwrite")
+		}
+		if j.opt.Prefix != "" && j.opt.Namespace == nil && !j.everywhere {
+			j.opt.OverwriteOnly = new("")
+		}
 		return run(cmd, j, args)
 	})
 	cmd.Flags().Lookup("namespace").Usage = "only the objects in the namespace `NAME` (default all namespaces)"
@@ -64,6 +77,15 @@ func (o *objects) onlyNamespace(cmd *cobra.Command) *string {
 func (j *archiveJob) addOverwrite(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&j.opt.Overwrite, "overwrite", false, "replace existing objects that differ")
 	cmd.Flags().BoolVar(&j.opt.SkipExisting, "skip-existing", false, "leave existing objects as they are, without an error")
+	cmd.Flags().BoolVar(&j.everywhere, "all-namespaces", false, "with --prefix, overwrite in every namespace, not only in the default one")
+	cmd.MarkFlagsMutuallyExclusive("all-namespaces", "namespace")
+}
+
+// scope returns the objects that an import or a copy may write.
+func (j *archiveJob) scope() s3pools.Scope {
+	scope := under(j.opt.Prefix, j.opt.Namespace == nil)
+	scope.OnlyAdds = !j.opt.Overwrite
+	return scope
 }
 
 // start shows the progress towards total bytes of archive, or -1 if that is unknown, and prints failures as they occur.
@@ -74,11 +96,14 @@ func (j *archiveJob) start(what string, total int64) *app.Progress {
 		done++
 		bar.Label(fmt.Sprintf("%s: %s,", what, objectsText(done)))
 		switch {
+		case errors.Is(err, client.ErrExists) && j.opt.Overwrite:
+			err = cmdline.WithAdvice(err, "with --prefix, --overwrite applies only to the default namespace; "+
+				"select another with --namespace NAME, or all with --all-namespaces")
 		case errors.Is(err, client.ErrExists):
 			err = cmdline.WithAdvice(err,
 				"to replace the objects that differ, add --overwrite; to keep them, use --skip-existing")
 		case errors.Is(err, client.ErrChanged):
-			err = cmdline.WithAdvice(err, "read from a snapshot instead: zeph snap create POOL SNAP, and add --snap SNAP; or pause the writers")
+			err = cmdline.WithAdvice(err, "pause the writers, and repeat the command")
 		}
 		return j.fails.add(err)
 	}
@@ -97,6 +122,7 @@ type archiveResult struct {
 	Identical int     `json:"identical,omitempty"`
 	Skipped   int     `json:"skipped,omitempty"`
 	Failed    int     `json:"failed"`
+	Vanished  int     `json:"vanished,omitempty"` // removed from the source before they were read
 	Complete  bool    `json:"complete"`
 	DryRun    bool    `json:"dry_run,omitempty"`
 	Seconds   float64 `json:"seconds"`
@@ -114,9 +140,13 @@ func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResul
 		out.Created = render.Stamp(res.Created)
 	}
 	out.Objects, out.Bytes, out.Identical, out.Skipped, out.Failed = res.Objects, res.Bytes, res.Identical, res.Skipped, res.Failed
-	out.Complete = err == nil
+	var vanished error
+	if hasEnded := err == nil || errors.Is(err, client.ErrIncomplete); hasEnded && j.expected != nil && j.expected.missing > 0 {
+		out.Vanished, vanished = j.expected.missing, vanishedError(j.expected.missing)
+	}
+	out.Complete = err == nil && vanished == nil
 	line := fmt.Sprintf("%s %s, %s in %s, %s", verb, objectsText(res.Objects), render.Size(res.Bytes), render.Took(took), render.Rate(res.Bytes, took))
-	line += counts([]string{"already there", "skipped", "failed"}, res.Identical, res.Skipped, res.Failed)
+	line += counts([]string{"already there", "skipped", "failed", "vanished"}, res.Identical, res.Skipped, res.Failed, out.Vanished)
 	var printErr error
 	if verb == "exported" && out.File == "-" && j.a.Output != render.FormatTable { // stdout holds the archive
 		printErr = j.a.Output.Write(j.a.Stderr, render.JSON{Value: out})
@@ -127,7 +157,7 @@ func (j *archiveJob) end(verb string, out archiveResult, res client.ArchiveResul
 	if errors.Is(err, client.ErrIncomplete) {
 		err = failed
 	}
-	return errors.Join(printErr, err)
+	return errors.Join(printErr, err, vanished)
 }
 
 func (j *archiveJob) adviseOnCaps(err error) error {
@@ -135,14 +165,6 @@ func (j *archiveJob) adviseOnCaps(err error) error {
 		return cmdline.WithAdvice(err, "this command covers all namespaces; if your caps allow only one, add --namespace NAME")
 	}
 	return err
-}
-
-// consistency says what an archive's objects have in common.
-func consistency(res client.ArchiveResult) string {
-	if res.Snapshot != "" {
-		return fmt.Sprintf("a consistent cut of pool %s, as of snapshot %s", render.Plain(res.Pool), render.Plain(res.Snapshot))
-	}
-	return fmt.Sprintf("each object of pool %s is consistent, but the objects may be from different moments; --snap gives a consistent cut", render.Plain(res.Pool))
 }
 
 func exportCommand(a *app.App) *cobra.Command {
@@ -159,15 +181,20 @@ func exportCommand(a *app.App) *cobra.Command {
 				return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s: the archive would not be compressed", file),
 					"pipe it through a compressor: zeph pool export %s - | zstd >%s.tar.zst", shell.Quote(pool), shell.Quote(pool))
 			}
-			return j.with(cmd, pool, func(ctx context.Context, p client.Pool) error { return j.export(ctx, p, file) })
+			return j.with(cmd, pool, func(ctx context.Context, p client.Pool) error {
+				return j.fromCut(ctx, p, func(p client.Pool) error { return j.export(ctx, p, file) })
+			})
 		})
 	cmd.Long = `Write all objects of a pool to a PAX tar archive, with their namespaces, attributes, omaps, holes and
 modification times. Restore them with zeph pool import; tar x yields only their data.
 
-Each object is exported as of one version, but only --snap makes the archive as a whole consistent.
-FILE is replaced only by a complete archive. If some objects cannot be read, the others go into
-FILE.incomplete, and the exit code is 1. Only its owner can read the archive, because it may hold
-secrets, such as the keys of an S3 pool.`
+The archive is a consistent cut, because it is read from a temporary snapshot, or from --snap. If no
+snapshot can be taken, as in an erasure-coded pool, the current objects are read instead. If some
+vanish meanwhile, FILE is still written, but the exit code is 1.
+
+If some objects cannot be read, FILE is left alone, the others go into FILE.incomplete, and the exit
+code is 1. Only its owner can read the archive, because it may hold secrets, such as the keys of an
+S3 pool.`
 	cmd.Example = "  zeph pool export demo demo.tar --snap monday\n  zeph pool export demo - | zstd >demo.tar.zst"
 	return cmd
 }
@@ -178,7 +205,13 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 		private.Output(w)
 	} else {
 		var err error
-		if f, err = localfile.CreateWithin(file, localfile.OwnerOnly); err != nil {
+		create := func() (*localfile.Output, error) { return localfile.CreateWithin(file, localfile.OwnerOnly) }
+		if info, _ := os.Stat(file); info != nil && info.Mode()&os.ModeNamedPipe != 0 { // opening it waits for a reader
+			f, err = unlessInterrupted(ctx, create)
+		} else {
+			f, err = create()
+		}
+		if err != nil {
 			return localfile.Error(client.QuoteName(file), localfile.Cause(err))
 		}
 		defer f.Discard()
@@ -192,10 +225,16 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 		blocks := newBlockWriter(f.File)
 		w, finish = blocks, blocks.finish
 	}
-	j.a.CleansUp.Store(f.Replaces()) // otherwise there is no temporary file, and a write may block forever
 	bar := j.start(p.Name(), -1)
 	defer bar.End()
-	res, err := p.Export(ctx, counted{w, bar}, j.opt.ArchiveOptions)
+	export := func() (client.ArchiveResult, error) { return p.Export(ctx, counted{w, bar}, j.opt.ArchiveOptions) }
+	var res client.ArchiveResult
+	var err error
+	if f.Replaces() {
+		res, err = export()
+	} else { // a write may block forever
+		res, err = unlessInterrupted(ctx, export)
+	}
 	if err := finish(); err != nil {
 		return localfile.Error(client.QuoteName(file), localfile.Cause(err))
 	}
@@ -210,7 +249,7 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 		j.a.Warn("pool %s holds S3 buckets, and another cluster may be unable to decrypt their objects; "+
 			"zeph backup create also saves the encryption keys and the data pools", render.Plain(p.Name()))
 	}
-	note := consistency(res)
+	note := j.consistency(res)
 	if f.Replaces() {
 		if incomplete {
 			file += ".incomplete"
@@ -226,6 +265,24 @@ func (j *archiveJob) export(ctx context.Context, p client.Pool, file string) err
 		}
 	}
 	return j.end("exported", archiveResult{Pool: p.Name(), File: file}, res, err, note)
+}
+
+// unlessInterrupted returns the result of work, or abandons it once ctx is done, so that the command can clean up and
+// exit.
+func unlessInterrupted[T any](ctx context.Context, work func() (T, error)) (T, error) {
+	var result, none T
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		result, err = work()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return result, err
+	case <-ctx.Done():
+		return none, ctx.Err()
+	}
 }
 
 // keepArchive makes an archive durable under the name file. An incomplete one does not replace the file that f was
@@ -272,7 +329,11 @@ func importCommand(a *app.App) *cobra.Command {
 					return client.VerifyArchive(cmd.Context(), r, j.opt.ArchiveOptions)
 				})
 			}
-			return j.with(cmd, args[1], func(ctx context.Context, p client.Pool) error {
+			scope := j.scope()
+			if object != "" {
+				scope.Has, scope.Names = nil, []string{client.UnquoteName(object)}
+			}
+			return j.change(cmd, args[1], scope, func(ctx context.Context, p client.Pool) error {
 				return j.read(in, "restored", out, func(r io.Reader) (client.ArchiveResult, error) { return p.Import(ctx, r, j.opt) })
 			})
 		})
@@ -281,7 +342,8 @@ or erasure-coded. Each object is verified before it appears, and goes into its o
 
 An object that the pool already has is left alone, so repeat the command to continue an interrupted
 import. If it differs from the archive, that is an error, unless a flag says what to do. Objects that
-are not in the archive are never removed.
+are not in the archive are never removed. With --prefix, --overwrite applies to one namespace unless
+you add --all-namespaces, and a difference in another namespace is an error.
 
 After corruption, the import continues with the next object that is provably the archive's own. If the
 archive has a long gap and has also lost its end, there is no such proof, and --risk-stale-objects
@@ -308,6 +370,8 @@ func (j *archiveJob) selectObject(cmd *cobra.Command, object string) error {
 		return cmdline.Usagef(cmd, "--object needs a name")
 	case cmd.Flags().Changed("prefix"):
 		return cmdline.Usagef(cmd, "--object and --prefix are mutually exclusive")
+	case j.everywhere:
+		return cmdline.Usagef(cmd, "--object and --all-namespaces are mutually exclusive")
 	}
 	j.opt.Namespace = new(client.UnquoteName(j.namespace))
 	j.opt.Exclude = func(_, name string) bool { return name != object }
@@ -368,18 +432,22 @@ func (j *archiveJob) read(in *input, verb string, out archiveResult, work func(i
 func poolCopyCommand(a *app.App) *cobra.Command {
 	cmd, j := archiveCommand(a, "copy POOL TARGET", "Copy a pool's objects into another pool, as export and import would", cmdline.ExactArgs("POOL", "TARGET"),
 		func(cmd *cobra.Command, j *archiveJob, args []string) error {
-			return j.withPools(cmd, &objects{a: a, namespace: j.namespace}, target{pool: args[0]}, target{pool: args[1]}, j.copy)
+			return j.withPools(cmd, &objects{a: a, namespace: j.namespace}, target{pool: args[0]}, target{pool: args[1]}, j.scope(),
+				func(ctx context.Context, from, to client.Pool) error {
+					if from == to {
+						return fmt.Errorf("pool copy: cannot copy pool %s into itself", render.Plain(from.Name()))
+					}
+					return j.fromCut(ctx, from, func(from client.Pool) error { return j.copy(ctx, from, to) })
+				})
 		})
 	cmd.Long = `Pipe an export of one pool into an import. Unlike zeph cp -r, this keeps holes and modification times,
-replaces nothing without --overwrite, and continues when it is repeated.`
+replaces nothing without --overwrite, and continues when it is repeated. Like an export, it reads
+from a temporary snapshot if it can.`
 	j.addOverwrite(cmd)
 	return cmd
 }
 
 func (j *archiveJob) copy(ctx context.Context, from, to client.Pool) error {
-	if from == to {
-		return fmt.Errorf("pool copy: cannot copy pool %s into itself", render.Plain(from.Name()))
-	}
 	bar := j.start(from.Name(), -1)
 	defer bar.End()
 	ctx, cancel := context.WithCancel(ctx)
@@ -404,7 +472,7 @@ func (j *archiveJob) copy(ctx context.Context, from, to client.Pool) error {
 	cancel()
 	r.Close()
 	<-exported
-	note := consistency(res)
+	note := j.consistency(res)
 	if err != nil {
 		note = "the copy is incomplete; once the cause is fixed, repeat the command to continue"
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/backup/s3pools"
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/render"
@@ -54,14 +55,14 @@ Ctrl-C, finished copies are kept and unfinished ones are removed.`
 }
 
 // withPools connects to the cluster and calls work with the source and destination pools. The source namespace comes
-// from o, and the destination namespace from dest.
-func (o *objects) withPools(cmd *cobra.Command, dest *objects, from, to target, work func(ctx context.Context, src, dst client.Pool) error) error {
+// from o, and the destination namespace from dest. scope is what work may change in the destination.
+func (o *objects) withPools(cmd *cobra.Command, dest *objects, from, to target, scope s3pools.Scope, work func(ctx context.Context, src, dst client.Pool) error) error {
 	return withClient(o.a, cmd, func(ctx context.Context, c *client.Client) error {
 		src, err := o.pool(ctx, c, from.pool)
 		if err != nil {
 			return err
 		}
-		dst, err := dest.pool(ctx, c, to.pool)
+		dst, err := dest.poolToChange(ctx, cmd, c, to.pool, scope)
 		if err != nil {
 			return err
 		}
@@ -77,7 +78,7 @@ func (o *objects) copyOne(cmd *cobra.Command, dest *objects, from, to target) er
 	if err != nil {
 		return err
 	}
-	return o.withPools(cmd, dest, from, to, func(ctx context.Context, src, dst client.Pool) error {
+	return o.withPools(cmd, dest, from, to, named(to.name), func(ctx context.Context, src, dst client.Pool) error {
 		stat, err := src.Stat(ctx, from.name)
 		if err != nil {
 			return err
@@ -166,13 +167,17 @@ func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from *selection, to
 		return cmdline.Usagef(cmd, "a pool is missing")
 	}
 	to.name = prefixAt(from.target, to)
-	return o.withPools(cmd, dest, from.target, to, func(ctx context.Context, src, dst client.Pool) error {
+	allNamespaces := from.name == "" && !cmd.Flags().Changed("namespace") && !cmd.Flags().Changed(flagToNamespace)
+	copies := &selection{target: to, isPrefix: from.isPrefix}
+	// Under a directory, a copy cannot have the name of a gateway's object.
+	scope := copies.scope(allNamespaces && to.name == "")
+	return o.withPools(cmd, dest, from.target, to, scope, func(ctx context.Context, src, dst client.Pool) error {
 		if src == dst && from.has(to.name) {
 			err := fmt.Errorf("cp: cannot copy %s into itself: the copies would be among the objects that are being copied", from.shown())
 			return cmdline.WithAdvice(err, "choose another pool, name or --%s", flagToNamespace)
 		}
 		t := &treeCopy{o: o, from: from, to: to, src: src, dst: dst, fails: &failures{a: o.a, bar: o.a.StartProgress(from.shown(), "", -1)}}
-		t.allNamespaces = from.name == "" && !cmd.Flags().Changed("namespace") && !cmd.Flags().Changed(flagToNamespace)
+		t.allNamespaces = allNamespaces
 		defer t.fails.bar.End()
 		return t.run(ctx, limit)
 	})

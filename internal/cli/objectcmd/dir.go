@@ -97,11 +97,12 @@ func (o *objects) putDir(cmd *cobra.Command, t target, root string, opt client.P
 			render.CountOf(uint64(found.emptyDirs), "empty directory", "empty directories"))
 	}
 	files := withoutTemporary(o.a, root, found.files)
-	total := int64(0)
-	for _, f := range files {
+	total, names := int64(0), make([]string, len(files))
+	for i, f := range files {
 		total += f.file.size
+		names[i] = f.object
 	}
-	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+	return o.change(cmd, t.pool, named(names...), func(ctx context.Context, p client.Pool) error {
 		fails.bar = o.a.StartProgress(root, "", total)
 		defer fails.bar.End()
 		opt.Progress = fails.bar.Add

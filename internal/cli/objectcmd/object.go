@@ -125,7 +125,7 @@ func appendCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+			return o.change(cmd, t.pool, named(t.name), func(ctx context.Context, p client.Pool) error {
 				v, err := p.Append(ctx, t.name, data)
 				if err != nil {
 					return err

@@ -128,7 +128,7 @@ func (o *objects) putFile(cmd *cobra.Command, t target, path string, opt client.
 		return err
 	}
 	defer in.Close()
-	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+	return o.change(cmd, t.pool, named(t.name), func(ctx context.Context, p client.Pool) error {
 		bar := startTransfer(o.a, t.name, in.size, in.typed)
 		defer bar.End()
 		opt.Progress = bar.Add

@@ -70,7 +70,7 @@ func (o *objects) putAt(cmd *cobra.Command, t target, path, offset string) error
 	if err != nil {
 		return err
 	}
-	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+	return o.change(cmd, t.pool, named(t.name), func(ctx context.Context, p client.Pool) error {
 		v, err := p.WriteAt(ctx, t.name, off, data)
 		if err != nil {
 			return adviseOnParts(err, t)
@@ -93,7 +93,7 @@ func truncateCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return cmdline.Usagef(cmd, "SIZE: %w", err)
 			}
-			return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+			return o.change(cmd, t.pool, named(t.name), func(ctx context.Context, p client.Pool) error {
 				v, err := p.Truncate(ctx, t.name, size)
 				if err != nil {
 					return adviseOnParts(err, t)

@@ -33,7 +33,12 @@ func rmCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
-				return o.each(ctx, c, targets, func(p client.Pool, t target) error { return p.Remove(ctx, t.name) })
+				return o.each(ctx, c, targets, func(p client.Pool, t target) error {
+					if err := o.checkChange(ctx, cmd, p, named(t.name)); err != nil {
+						return err
+					}
+					return p.Remove(ctx, t.name)
+				})
 			})
 		})
 	cmd.Long = "Remove objects.\n\n" + recursionHelp + " An object that is written\nafter it was listed is kept."
@@ -44,7 +49,7 @@ func rmCommand(a *app.App) *cobra.Command {
 }
 
 func (o *objects) removeAll(cmd *cobra.Command, t *selection, everywhere, yes bool) error {
-	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+	return o.change(cmd, t.pool, t.scope(everywhere), func(ctx context.Context, p client.Pool) error {
 		var names []string
 		var found []client.Info
 		for info, err := range t.list(ctx, p, everywhere) {

@@ -35,14 +35,11 @@ func snapRollbackCommand(a *app.App) *cobra.Command {
 				}
 				r := &rollback{o: o, pool: p, snap: snap, target: t, isRecursive: recursive.isOn, Target: t.String(), Snap: args[1], DryRun: dryRun}
 				r.allNamespaces = r.isRecursive && t.name == "" && !cmd.Flags().Changed("namespace")
-				if err := r.checkNotS3Home(ctx); err != nil {
+				if err := r.checkNotGateways(ctx, cmd); err != nil {
 					return err
 				}
 				todo, err := r.plan(ctx)
 				if err != nil {
-					return err
-				}
-				if err := r.checkNotS3Data(ctx, todo); err != nil {
 					return err
 				}
 				if dryRun {
@@ -106,14 +103,6 @@ const (
 	actionRestore = "restore"
 	actionRemove  = "remove"
 )
-
-// includes reports whether the rollback covers the object with the given name.
-func (r *rollback) includes(name string) bool {
-	if r.isRecursive {
-		return r.target.has(name)
-	}
-	return name == r.target.name
-}
 
 // plan returns the changes that the rollback has to make, sorted by name.
 func (r *rollback) plan(ctx context.Context) ([]*rollbackChange, error) {

@@ -160,6 +160,17 @@ func (s *syncer) resolve(ctx context.Context, cmd *cobra.Command, c *client.Clie
 			return err
 		}
 	}
+	if !inPool[0] && !inPool[1] { // a URL then stands for the pool
+		err = cmp.Or(cmdline.CheckTarget(cmd, from), cmdline.CheckTarget(cmd, to))
+	}
+	for i, arg := range []string{from, to} {
+		if !inPool[i] {
+			err = cmp.Or(err, cmdline.CheckLocal(cmd, arg))
+		}
+	}
+	if err != nil {
+		return err
+	}
 	s.upload, s.root, s.remote = inPool[1], to, parseTarget(from)
 	if s.upload {
 		s.root, s.remote = from, parseTarget(to)
@@ -178,7 +189,11 @@ func (s *syncer) resolve(ctx context.Context, cmd *cobra.Command, c *client.Clie
 	case s.upload && s.snap != "":
 		return cmdline.Usagef(cmd, "--snap needs a pool as the source")
 	}
-	s.p, err = s.pool(ctx, c, s.remote.pool)
+	if s.upload {
+		s.p, err = s.poolToChange(ctx, cmd, c, s.remote.pool, under(s.remote.name, false))
+	} else {
+		s.p, err = s.pool(ctx, c, s.remote.pool)
+	}
 	return err
 }
 

@@ -47,7 +47,11 @@ func oneObjectCommand(a *app.App, use, short string, args cobra.PositionalArgs, 
 		if err != nil {
 			return err
 		}
-		return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error { return run(ctx, p, t.name, args[1:]) })
+		work := func(ctx context.Context, p client.Pool) error { return run(ctx, p, t.name, args[1:]) }
+		if cmdline.EffectOf(cmd) == cmdline.Looks {
+			return o.with(cmd, t.pool, work)
+		}
+		return o.change(cmd, t.pool, named(t.name), work)
 	})
 }
 
@@ -72,18 +76,18 @@ func xattrCommand(a *app.App) *cobra.Command {
 				}
 				return raw(a, v)
 			})),
-		oneObjectCommand(a, "set POOL/NAME ATTR VALUE|-", "Set an attribute; a VALUE of - reads stdin", cmdline.ExactArgs("POOL/NAME", "ATTR", "VALUE"),
+		withForce(oneObjectCommand(a, "set POOL/NAME ATTR VALUE|-", "Set an attribute; a VALUE of - reads stdin", cmdline.ExactArgs("POOL/NAME", "ATTR", "VALUE"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := value(a, args[1])
 				if err != nil {
 					return err
 				}
 				return p.SetXattr(ctx, name, client.UnquoteName(args[0]), v)
-			}),
-		oneObjectCommand(a, "rm POOL/NAME ATTR", "Remove an attribute", cmdline.ExactArgs("POOL/NAME", "ATTR"),
+			})),
+		withForce(oneObjectCommand(a, "rm POOL/NAME ATTR", "Remove an attribute", cmdline.ExactArgs("POOL/NAME", "ATTR"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				return p.RemoveXattr(ctx, name, client.UnquoteName(args[0]))
-			}),
+			})),
 	)
 }
 
@@ -116,25 +120,25 @@ func omapCommand(a *app.App) *cobra.Command {
 				}
 				return raw(a, v)
 			})),
-		oneObjectCommand(a, "set POOL/NAME KEY VALUE|-", "Set an omap key; a VALUE of - reads stdin", cmdline.ExactArgs("POOL/NAME", "KEY", "VALUE"),
+		withForce(oneObjectCommand(a, "set POOL/NAME KEY VALUE|-", "Set an omap key; a VALUE of - reads stdin", cmdline.ExactArgs("POOL/NAME", "KEY", "VALUE"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := value(a, args[1])
 				if err != nil {
 					return err
 				}
 				return p.SetOmap(ctx, name, map[string][]byte{client.UnquoteName(args[0]): v})
-			}),
-		oneObjectCommand(a, "rm POOL/NAME KEY...", "Remove keys from an object's omap", cmdline.AtLeastOneArg("POOL/NAME"),
+			})),
+		withForce(oneObjectCommand(a, "rm POOL/NAME KEY...", "Remove keys from an object's omap", cmdline.AtLeastOneArg("POOL/NAME"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				for i, key := range args {
 					args[i] = client.UnquoteName(key)
 				}
 				return p.RemoveOmap(ctx, name, args...)
-			}),
-		oneObjectCommand(a, "clear POOL/NAME", "Remove all keys from an object's omap", cmdline.ExactArgs("POOL/NAME"),
+			})),
+		withForce(oneObjectCommand(a, "clear POOL/NAME", "Remove all keys from an object's omap", cmdline.ExactArgs("POOL/NAME"),
 			func(ctx context.Context, p client.Pool, name string, _ []string) error {
 				_, err := p.Apply(ctx, name, new(client.Write).ClearOmap())
 				return err
-			}),
+			})),
 	)
 }

@@ -79,7 +79,7 @@ func (s *Store) checkComplete(ctx context.Context, l link, candidate client.Pool
 		remedy = fmt.Sprintf("to complete it: zeph pool copy %s %s", shell.Quote(l.pool.Name()), shell.Quote(candidate.Name()))
 	}
 	if c.hasCurrent.Load() && c.differs.Load() {
-		remedy += " --overwrite"
+		remedy += " --overwrite --force"
 	}
 	return fmt.Errorf("%s; %s", describe(missing), remedy)
 }
