@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -14,18 +15,22 @@ import (
 	"zeph/internal/cli/render"
 	"zeph/internal/net/auth"
 	"zeph/internal/text/advice"
+	"zeph/pkg/client"
 )
 
 func authRotateCommand(a *app.App) *cobra.Command {
 	var out string
 	cmd := entityCommand(a, "rotate NAME", "Give a client a new key and print its keyring; the old key stops working immediately", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
 		name, key := args[0], auth.NewKey()
-		own := findOwnKey(a, name)
-		if own == nil || cmd.Flags().Changed("out") {
+		var own *ownKey
+		if !cmd.Flags().Changed("out") {
+			own = findOwnKey(a, name)
+		}
+		if own == nil {
 			return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": name, "key": key.Text()}, out, nil)
 		}
 		if err := own.checkReplaceable(); err != nil {
-			err = fmt.Errorf("auth rotate: refused: this command uses the key of %s, and could not store the new one: %w", name, err)
+			err = fmt.Errorf("auth rotate: refused: this command may be using the key of %s, and could not store the new one: %w", name, err)
 			return cmdline.WithAdvice(err, "to write it to another file, add --out FILE; to print it, add --out -")
 		}
 		return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": name, "key": key.Text()}, out, func() error {
@@ -51,9 +56,13 @@ type ownKey struct {
 	howToRestart string // ends the advice to restart the programs that use the key; may be empty
 }
 
-// findOwnKey returns nil unless this command connects with the key of the named entity. It leaves errors to the
+// findOwnKey returns nil if this command does not connect with the key of the named entity. It leaves errors to the
 // attempt to connect.
 func findOwnKey(a *app.App, name string) *ownKey {
+	selected := cmp.Or(a.Cluster, client.SelectedClusterFile())
+	if info, err := os.Stat(selected); err == nil && info.Mode()&os.ModeNamedPipe != 0 { // only the connection may read it
+		return &ownKey{file: selected}
+	}
 	cluster, path, err := a.ReadCluster()
 	if err != nil {
 		return nil

@@ -25,7 +25,7 @@ func CheckLocal(cmd *cobra.Command, path string) error {
 	var looks, how string
 	switch {
 	case urlStart.MatchString(path):
-		looks, how = "a URL", "use a local directory, and copy it with a tool such as rclone or restic"
+		looks, how = "a URL", "use a local path, and copy to or from there with a tool such as rclone or aws s3"
 	case hostStart.MatchString(path) && !timeStart.MatchString(path):
 		looks, how = "a path on another host", "mount that directory, or use a local one and copy it with rsync or scp"
 	default:
