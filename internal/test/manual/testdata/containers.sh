@@ -64,7 +64,7 @@ import_golang() {
 	local image goroot
 	image=$(sed -n 's/^FROM \(golang:[^ ]*\).*/\1/p' Dockerfile) goroot=$(go env GOROOT)
 	{
-		programs sh cat cp find grep ln mkdir nproc sed sha256sum sort env xargs
+		programs sh cat chmod cp find grep ln mkdir nproc sed sha256sum sort env xargs
 		echo /bin/sh /etc/ssl/certs/ca-certificates.crt "$goroot"/{VERSION,go.env,bin/go,lib,pkg,src} | tr ' ' '\n'
 		go -C gateway/s3 mod download -json | sed -n 's/^\t"\(Dir\|Zip\)": "\(.*\)",$/\2/p'
 		find "$GOMODCACHE/cache/download" -type f \( -name '*.mod' -o -name '*.info' -o -name '*.ziphash' \)
