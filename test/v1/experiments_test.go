@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"zeph/internal/net/cutgate"
 )
 
 // TestPolicies runs a release's example policies in the current simulator, with the release's own module for the policy
@@ -19,7 +21,11 @@ func testPolicies(t *testing.T, r release) {
 	needPython(t, "json")
 	dir := t.TempDir()
 	must(t, os.CopyFS(dir, os.DirFS(filepath.Join(r.source(t), "docs/examples/policies"))))
-	module, err := os.ReadFile(filepath.Join(r.source(t), "internal/policyproc/zeph_policy.py"))
+	pkg := "internal/policyproc"
+	if r.isSince(v013) {
+		pkg = "internal/sim/policyproc"
+	}
+	module, err := os.ReadFile(filepath.Join(r.source(t), pkg, "zeph_policy.py"))
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "zeph_policy.py"), module, 0o644)) // Python looks beside the script first
 	for name, command := range map[string]string{"demote": "primary-affinity", "throttle": "config set", "balance": "upmap"} {
@@ -85,12 +91,13 @@ func TestAbandonedRun(t *testing.T) {
 }
 
 // TestChaosJournals has the current zeph undo the changes in the journal of a release's chaos run, after the lab has
-// been restarted. It must also understand the release's file of timed network faults.
+// been restarted. It must also understand the release's lists of faults.
 func TestChaosJournals(t *testing.T) { forEachRecorded(t, "chaos", v06, testChaosJournals) }
 
 const (
-	journalDir = "zeph/chaos/undo"
-	faultsName = "faults.json"
+	journalDir   = "zeph/chaos/undo"
+	faultsName   = "faults.json"
+	injectedName = "injected.json"
 )
 
 func testChaosJournals(t *testing.T, r release) {
@@ -98,6 +105,15 @@ func testChaosJournals(t *testing.T, r release) {
 	copyJournal(t, dir, dir, strings.NewReplacer("/recorded", dir))
 	c := startRecorded(t, filepath.Join(dir, labName))
 	c.checkClean(dir)
+	if r.isSince(v013) {
+		must(t, command(dir, "cp", injectedName, string(c.FaultList())))
+		events, err := c.FaultList().Events()
+		must(t, err)
+		isPause := func(e cutgate.Event) bool { return strings.Contains(e.Text, "osd.1 paused") }
+		if !slices.ContainsFunc(events, isPause) {
+			t.Errorf("the pause is not among the events: %v", events)
+		}
+	}
 	if r.isSince(v012) {
 		year := regexp.MustCompile(`("until":")\d{4}`)
 		unexpired := year.ReplaceAll(readFile(t, dir, faultsName), []byte("${1}2200"))
@@ -114,7 +130,7 @@ func recordChaos(t *testing.T, r release, dir string) {
 	c := abandonRun(t, old, state)
 	copyJournal(t, state, dir, strings.NewReplacer(filepath.Dir(c.Dir()), "/recorded", state, "/recorded"))
 	run(t, c.chaos(old, t.TempDir(), "delay", "osd.2", "--by", "7ms"))
-	must(t, command(string(c.FaultList()), "mv", faultsName, dir))
+	must(t, command(string(c.FaultList()), "mv", faultsName, injectedName, dir))
 	c.killAll()
 	c.saveLab(filepath.Join(dir, labName))
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
 )
 
@@ -83,6 +84,14 @@ func testRecording(t *testing.T, r release) {
 	}
 	url, _ := c.startGateway(gateway)
 	check("after the upgrade", url, "resume")
+	if r.isSince(v013) {
+		f.Key.use(t, url, "finish_copies")
+		file, err := client.ReadCluster(c.ClusterFile())
+		must(t, err)
+		if !realtime.IsStrictFSID(file.FSID) {
+			t.Errorf("the fsid %v does not show that the cluster requires keys", file.FSID)
+		}
+	}
 }
 
 // recordCluster fills a released cluster, and kills it while one OSD has missed writes.
@@ -98,7 +107,7 @@ func recordCluster(t *testing.T, r release, dir string) {
 	c.run(old.zeph(), "snap", "create", "demo", "monday")
 	f.Pools, f.Key = slices.Sorted(maps.Keys(c.pools)), c.addAccessKey(old, gateway)
 	url, stop := c.startGateway(gateway)
-	f.Buckets = f.Key.use(t, url, "fill", "dump")
+	f.Buckets = f.Key.use(t, url, "fill", "start_copies", "dump")
 	stop()
 	f.AuditHead = strings.TrimSpace(string(c.run(old.zeph(), "audit", "head")))
 

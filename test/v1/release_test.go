@@ -38,6 +38,7 @@ var (
 	v09      = released("0.9")
 	v011     = released("0.11")
 	v012     = released("0.12")
+	v013     = released("0.13")
 	previous = releases[len(releases)-1]
 	current  = release{name: "current"}
 )

@@ -15,7 +15,11 @@ func TestReleasedScenarios(t *testing.T) {
 	description := regexp.MustCompile(`(?m)^about:.*\n|^\s*#.*\n|\s+#.*`)
 	seen := make(map[string]bool)
 	for _, r := range releases {
-		for _, pattern := range []string{"pkg/scenario/shipped/*.yaml", "*/soak-sim/*.yaml"} { // in scripts/ up to 0.8
+		shipped := "pkg/scenario/shipped/*.yaml"
+		if r.isSince(v013) {
+			shipped = "internal/sim/scenario/shipped/*.yaml"
+		}
+		for _, pattern := range []string{shipped, "*/soak-sim/*.yaml"} { // in scripts/ up to 0.8
 			files, _ := filepath.Glob(filepath.Join(r.source(t), pattern))
 			if len(files) == 0 {
 				t.Errorf("release %s has no %s", r.name, pattern)

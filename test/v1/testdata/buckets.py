@@ -16,7 +16,7 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-PLAIN, LOCKED = "app-plain", "app-locked"
+PLAIN, LOCKED, COPIES = "app-plain", "app-locked", "app-copies"
 # The smallest part that S3 permits. It repeats, so that recordings compress, but its period is a prime, so that a
 # misplaced block shows.
 PART = (random.Random(1).randbytes(4099) * 1280)[:5 << 20]
@@ -121,6 +121,31 @@ def encrypt(s3: Any) -> None:
     s3.put_object(Bucket=PLAIN, Key="encrypted", Body=PART[:70_000], ServerSideEncryption="AES256")
 
 
+def start_copies(s3: Any) -> None:
+    """Starts two uploads, each with a part that is copied from the object that the upload will replace."""
+    s3.create_bucket(Bucket=COPIES)
+    for key in "kept", "overwritten":
+        s3.put_object(Bucket=COPIES, Key=key, Body=b"old")
+        upload = s3.create_multipart_upload(Bucket=COPIES, Key=key)["UploadId"]
+        s3.upload_part_copy(Bucket=COPIES, Key=key, UploadId=upload, PartNumber=1, CopySource={"Bucket": COPIES, "Key": key})
+
+
+def finish_copies(s3: Any) -> None:
+    """Completes those uploads. A part remembers its source, so it cannot undo a write that came after the copy."""
+    s3.put_object(Bucket=COPIES, Key="overwritten", Body=b"new")
+    outcomes = {}
+    for upload in s3.list_multipart_uploads(Bucket=COPIES)["Uploads"]:
+        which = {"Bucket": COPIES, "Key": upload["Key"], "UploadId": upload["UploadId"]}
+        parts = [{"PartNumber": p["PartNumber"], "ETag": p["ETag"]} for p in s3.list_parts(**which)["Parts"]]
+        try:
+            reply = s3.complete_multipart_upload(**which, MultipartUpload={"Parts": parts})
+        except botocore.exceptions.ClientError as error:
+            reply = error.response
+        body = s3.get_object(Bucket=COPIES, Key=upload["Key"])["Body"].read()
+        outcomes[upload["Key"]] = reply["ResponseMetadata"]["HTTPStatusCode"], body
+    assert outcomes == {"kept": (200, b"old"), "overwritten": (409, b"new")}, outcomes
+
+
 def wipe(s3: Any) -> None:
     """Removes a bucket with its objects and uploads."""
     for version in s3.list_object_versions(Bucket=PLAIN)["Versions"]:
@@ -133,7 +158,7 @@ def main(endpoint: str, access_key: str, secret_key: str, *steps: str) -> None:
     s3 = boto3.client("s3", endpoint_url=endpoint, aws_access_key_id=access_key, aws_secret_access_key=secret_key,
                       region_name="us-east-1", config=config)
     for step in steps:
-        {f.__name__: f for f in (fill, dump, resume, encrypt, wipe)}[step](s3)
+        {f.__name__: f for f in (fill, dump, resume, encrypt, start_copies, finish_copies, wipe)}[step](s3)
 
 
 if __name__ == "__main__":
