@@ -2,8 +2,7 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// PGDescribe asks a member for the records of objects that a listing must show, but that the primary is missing. It is
-// sent only to members that support it; see PGActivated.
+// PGDescribe asks a member for the records of objects that a listing must show, but that the primary is missing.
 type PGDescribe struct {
 	PGHead
 	Number  uint64     `cbor:"5,keyasint"` // identifies the request within the peering round

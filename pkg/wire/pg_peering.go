@@ -19,8 +19,7 @@ type PGNotify struct {
 	Bounds []PGBound `cbor:"7,keyasint,omitempty"`
 	K      uint8     `cbor:"8,keyasint,omitzero"` // as in PGQuery
 
-	// Paged is true if the OSD accepts an activation in pages, and lets the log be trimmed past missing objects.
-	// Releases up to 0.3 never set this flag.
+	// Paged is always true, because a primary of release 0.13 ignores an OSD that leaves it out.
 	Paged bool `cbor:"20,keyasint,omitzero"`
 	// Failed is true if the store has rejected one of the replica's transactions. The replica is then down until its
 	// OSD restarts.
@@ -74,13 +73,9 @@ type PGActivated struct {
 	Size    uint64      `cbor:"11,keyasint,omitzero"` // size of the store in bytes
 	Coming  uint64      `cbor:"12,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
 	// Sender's clock when it sampled the store usage, in microseconds; newer samples supersede older ones.
-	At uint64 `cbor:"13,keyasint,omitzero"`
-	// The replica supports the steps "remove omap range" and "set modified", as well as writes with more than 16,000
-	// steps. Releases 0.1 and 0.2 never set this flag.
-	Extended bool   `cbor:"14,keyasint,omitzero"`
-	Spare    uint64 `cbor:"15,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
-	Bundles  bool   `cbor:"16,keyasint,omitzero"` // the replica accepts PGBundle messages
-	Keeps    bool   `cbor:"17,keyasint,omitzero"` // the replica keeps an object until its replacement is complete
+	At      uint64 `cbor:"13,keyasint,omitzero"`
+	Spare   uint64 `cbor:"15,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
+	Bundles bool   `cbor:"16,keyasint,omitzero"` // the replica accepts PGBundle messages
 
 	// If Received is not 0, the replica is not activated yet. It has that many entries and results of the activation
 	// with the given Number, and requests the next page.
@@ -90,15 +85,18 @@ type PGActivated struct {
 	MissingAfter PGObject `cbor:"22,keyasint,omitzero"` // as in the request
 	More         bool     `cbor:"23,keyasint,omitzero"` // Missing is not the last page
 
-	Restores bool `cbor:"30,keyasint,omitzero"` // the replica supports the step "restore"
-	// FullLimits is true if the replica's store accepts every write and push within the limits. Releases up to 0.4
-	// reject some with many attributes, long names or a nearly full omap.
-	FullLimits bool `cbor:"41,keyasint,omitzero"`
-	Probes     bool `cbor:"50,keyasint,omitzero"` // the replica understands PGPush.Probe
-	// Describes is true if the replica replies to PGDescribe. Releases up to 0.6 do not know that message.
+	Probes bool `cbor:"50,keyasint,omitzero"` // the replica understands PGPush.Probe
+	// Describes is always true, because a primary of release 0.13 ignores an OSD that leaves it out.
 	Describes bool `cbor:"51,keyasint,omitzero"`
-	StandsIn  bool `cbor:"70,keyasint,omitzero"` // the replica stays the primary if a full primary hands the PG over
-	Replaces  bool `cbor:"80,keyasint,omitzero"` // the replica understands SubWrite.Replaces
+
+	// These flags are no longer set or read, because every supported release can do what they announced. They keep their
+	// numbers from being reused.
+	Extended   bool `cbor:"14,keyasint,omitzero"`
+	Keeps      bool `cbor:"17,keyasint,omitzero"`
+	Restores   bool `cbor:"30,keyasint,omitzero"`
+	FullLimits bool `cbor:"41,keyasint,omitzero"`
+	StandsIn   bool `cbor:"70,keyasint,omitzero"`
+	Replaces   bool `cbor:"80,keyasint,omitzero"`
 }
 
 // PGLeases batches the lease requests and acknowledgments of many PGs between two OSDs. It also reports how full the

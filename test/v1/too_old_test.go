@@ -2,6 +2,7 @@ package v1
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -9,24 +10,44 @@ import (
 	"testing"
 )
 
-// The tests in this file back the section "From 0.11 or older" of docs/operate/upgrade.md.
+// The tests in this file back the section "From 0.12 or older" of docs/operate/upgrade.md.
 
 // tooOld is part of every error about a release that is no longer supported.
-const tooOld = "older than 0.12"
+const tooOld = "older than 0.13"
 
-// disguised returns binaries of release 0.12 that call themselves 0.11. Neither release sends a protocol number, so the
-// current daemons cannot tell them from the real ones, and only the link is repeated.
+// disguised returns binaries of the previous release that call themselves 0.12, and send no protocol number, as that
+// release did. This compiles only the packages that depend on the messenger, instead of another release.
 func disguised(t *testing.T) (p programs, gateway string) {
-	const version = "-ldflags=-X zeph/pkg/daemon.release=0.11.0"
-	source := v012.source(t)
-	p = programs(v011.artifact(t, "bin", func(dir string) error {
+	const version = "-ldflags=-X zeph/internal/run/daemon.release=0.12.0"
+	source := previous.source(t)
+	overlay := "-overlay=" + v012.artifact(t, "overlay.json", func(file string) error { return withoutProtocol(source, file) })
+	p = programs(v012.artifact(t, "bin", func(dir string) error {
 		p := programs(dir)
-		return errors.Join(os.Mkdir(dir, 0o755), build(source, p.zeph(), version, "./cmd/zeph"),
+		return errors.Join(os.Mkdir(dir, 0o755), build(source, p.zeph(), version, overlay, "./cmd/zeph"),
 			os.Link(p.zeph(), p.daemons().Mon), os.Link(p.zeph(), p.daemons().OSD))
 	}))
-	return p, v011.artifact(t, "zeph-s3", func(file string) error {
-		return build(filepath.Join(source, "gateway/s3"), file, version, "./cmd/zeph-s3")
+	return p, v012.artifact(t, "zeph-s3", func(file string) error {
+		return build(filepath.Join(source, "gateway/s3"), file, version, overlay, "./cmd/zeph-s3")
 	})
+}
+
+// withoutProtocol writes a file for go build -overlay that makes a release's binaries send 0 as their protocol number.
+func withoutProtocol(source, overlay string) error {
+	replace := make(map[string]string)
+	for _, name := range []string{"internal/net/messenger/hello.go", "internal/run/osddaemon/run.go"} {
+		original, edited := filepath.Join(source, name), overlay+"."+filepath.Base(name)
+		text, err := os.ReadFile(original)
+		if err != nil {
+			return err
+		}
+		text = bytes.ReplaceAll(text, []byte("wire.Protocol"), []byte("0 * wire.Protocol"))
+		if err := os.WriteFile(edited, text, 0o644); err != nil {
+			return err
+		}
+		replace[original] = edited
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	return errors.Join(err, os.WriteFile(overlay, text, 0o644))
 }
 
 // oldCluster is a cluster that was created with a release that is too old, and has the object demo/x.
@@ -77,7 +98,7 @@ func TestTooOldWithMonitorsFirst(t *testing.T) {
 		c.waitForLog(name, tooOld)
 	}
 	c.fails(c.command(c.old.zeph(), "status"), tooOld)
-	if log := c.run(c.now.zeph(), "log"); !bytes.Contains(log, []byte("is down: osd.1 runs zeph-osd 0.11.0")) {
+	if log := c.run(c.now.zeph(), "log"); !bytes.Contains(log, []byte("is down: osd.1 runs zeph-osd 0.12.0")) {
 		t.Errorf("the cluster log does not say why osd.1 is down:\n%s", log)
 	}
 
@@ -96,8 +117,8 @@ func TestTooOldWithOSDFirst(t *testing.T) {
 	c := startTooOld(t, "1")
 	must(t, c.Stop(t.Context(), "osd.0"))
 	data := filepath.Join(c.Dir(), "osd.0")
-	c.fails(c.command(c.now.daemons().OSD, "run", "--data", data, "--cluster", c.ClusterFile()), tooOld, "0.12 first")
-	c.fails(c.command(c.now.zeph(), "status"), tooOld, "0.12 first")
+	c.fails(c.command(c.now.daemons().OSD, "run", "--data", data, "--cluster", c.ClusterFile()), tooOld, "0.13 first")
+	c.fails(c.command(c.now.zeph(), "status"), tooOld, "0.13 first")
 	c.waitFor("Python says that the monitor is too old", func() bool {
 		script := c.command(python, "-B", "-c", "import zeph; zeph.connect(timeout=2).pool('demo').get('x')")
 		script.Dir = filepath.Join(root, "python")
@@ -135,7 +156,7 @@ func TestTooOldGatewayIsForgotten(t *testing.T) {
 	if out, err := key.command(url, "wipe").CombinedOutput(); err == nil {
 		t.Errorf("the old gateway has removed a bucket: %s", out)
 	}
-	c.waitForLog("osd.", "runs zeph-s3 0.11.0")
+	c.waitForLog("osd.", "runs zeph-s3 0.12.0")
 	c.fails(c.command(c.gateway, "run", "--name", "client.s3", "--listen", "127.0.0.1:0"), tooOld, "COMPOSE_PROFILES")
 	url, _ = c.startGateway(current.gateway(t))
 	check("through the current gateway", url, "resume")

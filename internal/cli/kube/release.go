@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,7 +15,6 @@ import (
 	"zeph/internal/core/compat"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
-	"zeph/pkg/wire"
 )
 
 // release is one installation of the chart, as its values describe it.
@@ -60,15 +60,20 @@ func (r *release) checkVersions(ctx context.Context, admin client.OpenOptions) e
 	}
 	if errors.Is(err, compat.ErrTooOld) {
 		return fmt.Errorf("no pod was replaced, because the cluster has daemons that are %w: upgrade to the chart and "+
-			"image of 0.12 first, wait until every pod runs it, and then repeat this upgrade", compat.ErrTooOld)
+			"image of 0.13 first, wait until every pod runs it, and then repeat this upgrade", compat.ErrTooOld)
 	}
 	if err != nil {
-		r.log.Warn("cannot check which release the cluster runs; it must be 0.12 or later", "err", err)
+		r.log.Warn("cannot check which release the cluster runs; it must be 0.13 or later", "err", err)
 	}
 	return nil
 }
 
-// checkDaemons returns an error if a running OSD is too old. Monitors of 0.12 still accept such OSDs.
+// release012 matches the software text of release 0.12. The builder of an image can replace the version, but the commit
+// then still follows it.
+var release012 = regexp.MustCompile(`^\S+ (v?0\.12\.0\b|\S*\+0b7d578f)`)
+
+// checkDaemons returns an error if a running daemon is too old. The monitor that has replied is not, but monitors of
+// 0.13 accept daemons of 0.12. The lists have no protocol numbers, so only the software text shows those.
 func checkDaemons(ctx context.Context, c app.Commander) error {
 	list, err := app.Ask[status.OSDList](ctx, c, "osd ls", nil)
 	if err != nil {
@@ -78,15 +83,19 @@ func checkDaemons(ctx context.Context, c app.Commander) error {
 	if err != nil {
 		return err
 	}
+	var running []string
+	for _, m := range mons.Mons {
+		running = append(running, m.Software)
+	}
 	for _, o := range list.OSDs {
-		// The list has no protocol numbers, but an OSD with the image of a monitor is as good as that monitor.
-		twin := strings.Replace(o.Software, "zeph-osd", "zeph-mon", 1)
-		if !o.Up || slices.ContainsFunc(mons.Mons, func(m status.Mon) bool { return m.Software == twin }) {
-			continue
+		if o.Up {
+			running = append(running, strings.Replace(o.Software, "zeph-osd", "zeph-mon", 1))
 		}
-		if err := compat.CheckRelease(wire.Entity{}, 0, o.Software); err != nil {
-			return err
-		}
+	}
+	running = slices.DeleteFunc(running, func(software string) bool { return software == "" })
+	isOneImage := len(slices.Compact(running)) == 1 // it is then as good as that monitor, whatever its version says
+	if !isOneImage && slices.ContainsFunc(running, release012.MatchString) {
+		return compat.ErrTooOld
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 
 func TestPrepareRejectsOldMonitors(t *testing.T) {
 	for cause, want := range map[error]string{
-		fmt.Errorf("mon.0 is %w", compat.ErrTooOld): "upgrade to the chart and image of 0.12 first",
+		fmt.Errorf("mon.0 is %w", compat.ErrTooOld): "upgrade to the chart and image of 0.13 first",
 		errors.New("no quorum"):                     "", // the upgrade may be the repair
 	} {
 		r, f := newRelease(t)
@@ -42,7 +42,15 @@ func (v versions) MonCommand(_ context.Context, name string, _ map[string]string
 }
 
 func TestOldOSDsBlockAnUpgrade(t *testing.T) {
-	wantError(t, checkDaemons(t.Context(), versions{mon: "0.12.0", osd: "0.11.0"}), "older than 0.12")
-	wantError(t, checkDaemons(t.Context(), versions{mon: "0.12.0", osd: "0.12.0"}), "")
-	wantError(t, checkDaemons(t.Context(), versions{mon: "0.3.0", osd: "0.3.0"}), "") // the image builder's own version
+	for _, tt := range []struct{ mon, osd, want string }{
+		{"0.13.0", "0.12.0, go1.26.8, linux/amd64", "older than 0.13"},
+		{"0.12.0", "0.13.0", "older than 0.13"},
+		{"v3+c21d0f8d6123", "v2+0b7d578f35a1.src1a2b3c4d", "older than 0.13"},
+		{"0.13.0", "0.13.0", ""},
+		{"0.14.0", "0.13.0", ""}, // an upgrade that was interrupted
+		{"v3", "v2", ""},
+		{"0.12.0", "0.12.0", ""}, // the image builder's own version
+	} {
+		wantError(t, checkDaemons(t.Context(), versions{mon: tt.mon, osd: tt.osd}), tt.want)
+	}
 }

@@ -132,10 +132,6 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 		}
 		return
 	}
-	if a.Received == 0 && !a.Describes { // release 0.6 or older
-		p.ignoreTooOld(id)
-		return
-	}
 	if !p.assembleReply(q, a) {
 		return
 	}

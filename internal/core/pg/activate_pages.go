@@ -61,9 +61,6 @@ func (rep *replica) assembleActivation(a *wire.PGActivate) *wire.PGActivate {
 	if a.MissingAfter != (wire.PGObject{}) { // only an activated replica can be asked this
 		return nil
 	}
-	if a.Number == 0 { // the primary runs release 0.3 or older, and would take a page for the whole missing set
-		return nil
-	}
 	if a.Skip == 0 && !a.More {
 		return a
 	}

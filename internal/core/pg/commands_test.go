@@ -75,8 +75,6 @@ func (w *world) command(name string, args []string) {
 		o.uncleanStops--
 	case "start":
 		w.start(w.osd(args[0]))
-	case "older", "upgrade":
-		w.osd(args[0]).older = name == "older"
 	case "blind":
 		for _, id := range strings.Split(args[0], ",") {
 			w.osd(id).blind = args[1] == "on"

@@ -303,18 +303,8 @@ func (p *peering) assumeLeasesOfLost(need []wire.PGInterval) {
 	}
 }
 
-// ignoreTooOld logs a reply that shows an unsupported release, although its sender's hello did not (7.11). The PG treats
-// the OSD as one that does not reply.
-func (p *peering) ignoreTooOld(id osdmap.OSDID) {
-	p.host.logWarn("pg ignores an OSD whose release is older than 0.12; upgrade it", "osd", id)
-}
-
 // handleNotify handles a replica's info, which is either a reply to a query or a stray's unsolicited announcement.
 func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
-	if !n.Paged { // release 0.3 or older
-		p.ignoreTooOld(id)
-		return
-	}
 	q := p.group.addPeer(id)
 	if q == nil || uint32(n.K) != p.pool.K {
 		return

@@ -244,12 +244,10 @@ func (rep *replica) sendActivated(a *wire.PGActivate) {
 	page, more := rep.own.missingPage(a)
 	rep.host.afterDurable(func() {
 		s := rep.host.ownSpace()
-		// Without the flags that are always true, a primary of release 0.12 would take this OSD for an old one.
 		rep.host.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{
 			Info: info, Missing: page, MissingAfter: a.MissingAfter, More: more, Bounds: rep.bounds.remaining(), Lease: lease,
-			Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At, Extended: true,
-			Bundles: rep.settings.Bundles, Restores: true, Keeps: true, FullLimits: true, Describes: true,
-			Probes: rep.settings.isScheduled(), Replaces: true, StandsIn: true,
+			Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At,
+			Bundles: rep.settings.Bundles, Probes: rep.settings.isScheduled(), Describes: true,
 		}, nil)
 	})
 }

@@ -66,7 +66,6 @@ import (
 //	wall 0 +1h           steps osd.0's wall clock
 //	suspend 0 12s        stops its monotonic clock for a while, as in a paused virtual machine
 //	pause 0              makes the OSD process no events; "resume 0" ends that
-//	older 0              makes osd.0 reply to peering messages as release 0.2 does; "upgrade 0" ends that
 //	blind 0,1 on|off     makes the listings of these OSDs' stores empty
 //	budget 0,1 BYTES     gives these OSDs a budget for their logs
 //	stored07 0 [arm64]   makes the stopped osd.0's replica look as if release 0.7 had stored it

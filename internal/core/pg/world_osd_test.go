@@ -29,7 +29,6 @@ type testOSD struct {
 	pg                *PG
 	running           bool
 	paused            bool
-	older             bool         // its peering messages are like those of release 0.2
 	erased            bool         // its messages show no trace of removals, as if release 0.3 had made them
 	rejects           bool         // its store rejects the next transaction
 	hold              bool         // its disk makes nothing durable

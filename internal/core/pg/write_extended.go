@@ -24,7 +24,7 @@ const (
 )
 
 // awaitMembers reports whether a rollback or a replacement must wait, because a backfill target has not acknowledged its
-// activation yet, which shows that its release is supported (7.11). The write is retried when a member is activated.
+// activation yet, in which it says what it supports (7.11). The write is retried when a member is activated.
 func (ws *writer) awaitMembers() bool {
 	if !slices.ContainsFunc(ws.group.members(), func(q *peer) bool { return !q.activated }) {
 		return false

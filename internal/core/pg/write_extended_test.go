@@ -95,25 +95,31 @@ func TestScanOmap(t *testing.T) {
 	}
 }
 
-// TestActivationShowsAnOldRelease checks that a replica of release 0.4 to 0.6, which sends Paged, is not activated.
-func TestActivationShowsAnOldRelease(t *testing.T) {
+// TestFlagsForRelease013 checks the flags without which a primary of release 0.13 ignores a replica.
+func TestFlagsForRelease013(t *testing.T) {
 	w := &world{t: t}
 	w.doAll("cluster 3", "stop 2", "map down 2", "wait 1s")
+	flags := map[wire.Type][]bool{}
 	w.net.edit = func(m *message) {
-		if a, ok := m.body.(*wire.PGActivated); ok && m.from == 2 {
-			a.Describes = false
+		switch body := m.body.(type) {
+		case *wire.PGNotify:
+			flags[wire.TypePGNotify] = append(flags[wire.TypePGNotify], body.Paged)
+		case *wire.PGActivated:
+			flags[wire.TypePGActivated] = append(flags[wire.TypePGActivated], body.Describes)
 		}
 	}
 	w.doAll("map up 2", "wait 1s")
-	if q := w.primary().pg.pri.group.peerOf(2); !q.isMember() || q.activated {
-		t.Errorf("osd.2 is a member: %t, activated: %t", q.isMember(), q.activated)
+	for _, typ := range []wire.Type{wire.TypePGNotify, wire.TypePGActivated} {
+		if len(flags[typ]) == 0 || slices.Contains(flags[typ], false) {
+			t.Errorf("%v has the flags %v", typ, flags[typ])
+		}
 	}
 }
 
 // TestEveryReleaseAppliesEveryStep fails for a step that replicas of the previous release do not know. The primary sends
 // steps unchecked, so such a step needs a flag in wire.PGActivated and a check in checkMembers.
 func TestEveryReleaseAppliesEveryStep(t *testing.T) {
-	const oldestSupported = 12
+	const oldestSupported = 13
 	for op := range wire.StepOp(255) {
 		if op.ReplicatedSince() > oldestSupported {
 			t.Errorf("replicas of release 0.%d cannot apply the step %v", oldestSupported, op)

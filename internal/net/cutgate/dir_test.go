@@ -66,7 +66,7 @@ func wantEvents(t *testing.T, d Dir, want ...string) {
 	}
 }
 
-// Daemons of release 0.12 take every entry of faults.json for a network fault, and need its expiry.
+// Daemons of release 0.13 accept only network faults in faults.json, and need their expiry.
 func TestFileOfRelease012(t *testing.T) {
 	d := Dir(t.TempDir())
 	const old = `[{"side":["osd.0"],"delay_ns":1000000,"until":"2999-01-01T00:00:00Z"}]`

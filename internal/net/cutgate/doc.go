@@ -6,7 +6,7 @@
 //	DIR/faults.json     the partitions and delays that the gates make
 //	DIR/injected.json   all other faults, and the latest starts and ends, which the monitors copy to the cluster log
 //
-// There are two files because daemons of release 0.12 take any entry of the first for a partition.
+// There are two files because daemons of release 0.13 reject any other kind of fault in the first.
 //
 // A daemon wraps its transport in a gate, which holds back the traffic that the faults name. As with lost TCP packets,
 // neither side gets an error, and a connection that outlasts a partition loses no bytes.

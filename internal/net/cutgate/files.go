@@ -20,7 +20,7 @@ type record struct {
 	Events []Event `json:"events,omitempty"`
 }
 
-// never stands for a zero Fault.Until in faults.json, where daemons of release 0.12 require a time.
+// never stands for a zero Fault.Until in faults.json, where daemons of release 0.13 require a time.
 var never = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // ErrCorrupt means that a file of a Dir cannot be parsed. Its faults then do not apply, and Clear removes it.
