@@ -58,6 +58,7 @@
 //	flags.go, ratio.go             settings of the cluster and of pools
 //	features.go                    features that older releases do not have
 //	erasure.go, snap.go            a pool's erasure code and snapshots
+//	minsize.go                     a pool's default min_size
 //	split.go                       what happens when a pool's pg_num rises
 //	pgtable.go                     the table type for upmaps and temporary mappings
 //	change.go, apply*.go, diff.go  changes from one epoch to the next

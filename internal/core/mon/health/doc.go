@@ -23,6 +23,7 @@
 //	pool.go, pg.go, slow.go  pool, PG and slow operation checks
 //	quota.go, shards.go, snap.go quota checks; advice on erasure pools and snapshots
 //	failed.go, rejected.go   replicas whose store has rejected a transaction; objects that a member rejects
+//	pair.go                  advice for blocked pools of two replicas
 //	stalled.go               recovery and backfill that make no progress
 //	assurance.go             sentences that reassure, and the facts that they depend on
 //	unreadable.go            objects that are unfound or corrupt
