@@ -20,7 +20,7 @@ var uncompared = regexp.MustCompile(strings.Join([]string{
 	// Each cluster has random identities and ports.
 	`\.(fsid|store|gid|primary_gid|addrs|primary_addrs)$`,
 	// These are times of day, ages, latencies and rates.
-	`\.(time|created|modified|changed|since|age|lease_left)_ms$|\.modified$`,
+	`\.(time|created|modified|changed|since|age|report_age|lease_left)_ms$|\.modified$`,
 	`\.(since|state|down)_seconds$|\.(commit|round_trip|last_round_trip)_us$|_per_second$`,
 	// The monitors add up the differences between a primary's reports, so they can miss its first and last operations.
 	`^pg .*\.(read|write)_(ops|bytes)$`,
