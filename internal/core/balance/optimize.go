@@ -292,7 +292,7 @@ func (s *search) rank(p *pg) uint64 {
 func (s *search) newCandidate(p *pg, from, to *osd) candidate {
 	at := p.position(from)
 	c := candidate{
-		pg: p, to: to, along: s.companions(p, from, to), yield: perfect, rank: s.rank(p),
+		pg: p, to: to, along: s.companions(p, from, to, s.firstTarget), yield: perfect, rank: s.rank(p),
 		undoes: p.holds(p.raw, at, to.id), isUpmapped: s.opt.Automatic && !p.holds(p.raw, at, from.id),
 	}
 	var load, relief, added uint64

@@ -43,6 +43,7 @@ func (r *redirector) step() bool {
 		}
 		return true
 	}
+	r.cancelTogether()
 	again := r.progress
 	r.progress = false
 	clear(r.tried)

@@ -71,6 +71,27 @@ func TestRedirectAfterJoin(t *testing.T) {
 	}
 }
 
+// TestUndoneDrainUnderNestedRule restores an OSD's weight before any data has moved. The pairs of shards that were to
+// leave its host can only be called back together.
+func TestUndoneDrainUnderNestedRule(t *testing.T) {
+	t.Parallel()
+	old := evened(layout{repeat(6, host{1, 1, 1}), []poolSpec{{"ec-pairs", 6, 64, tib}}}, 1)
+	drained := old.imagine("osd drain 0")
+	drained = drained.apply(Review(drained.Table))
+	drained = drained.apply(Optimize(drained, Options{}).Moves)
+	undone := drained.edit(func(c *osdmap.Change) { c.Crush = old.Table.Map().Crush() }).withDataOf(old)
+	pairs := func(in Input) (n int) {
+		c := newCluster(in, Options{})
+		for id := range in.each {
+			n += count(c.pg(id).missing(c.pg(id).acting) > 1)
+		}
+		return n
+	}
+	if was, is := pairs(undone), pairs(redirectAll(t, undone)); was == 0 || is > 0 {
+		t.Errorf("pairs of shards were to move in %d PGs, and still are in %d", was, is)
+	}
+}
+
 func TestRedirectKeepsRelief(t *testing.T) {
 	t.Parallel()
 	old := evened(small, 1)

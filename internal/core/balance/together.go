@@ -17,8 +17,8 @@ const companionEffort = 4
 type shift struct{ from, to *osd }
 
 // companions returns the other moves without which the rule forbids moving a PG's replica. It returns nil if that move
-// is legal alone, or if no other moves make it so.
-func (s *search) companions(p *pg, from, to *osd) []shift {
+// is legal alone, or if no other moves make it so. choose picks their targets.
+func (s *search) companions(p *pg, from, to *osd, choose func(*pg, func(*osd) bool) *osd) []shift {
 	r, at := p.pool.rule, p.position(from)
 	if !r.isNested || slices.Contains(p.osds, to.id) {
 		return nil
@@ -52,7 +52,7 @@ func (s *search) companions(p *pg, from, to *osd) []shift {
 	s.effort += len(s.byFill) / 8 // for the searches below, which mostly just compare buckets
 	for i := range along {
 		at := p.position(along[i].from)
-		along[i].to = s.firstTarget(p, func(o *osd) bool {
+		along[i].to = choose(p, func(o *osd) bool {
 			mapping[at] = o.id
 			return isIn(newBucket, o.id) && s.osdmap.IsUp(o.id) && s.hasRoom(o, p) && r.Allows(mapping)
 		})
@@ -98,4 +98,59 @@ func (c *candidate) improvesTogether(from *osd) bool {
 		change.move(c.pg, other.from, other.to)
 	}
 	return change.compareFills() < 0
+}
+
+// cancelTogether cancels the pending moves of replicas that leave a bucket together, wherever that makes the OSDs more
+// even. A chain cannot do that, because each of its hops must be legal alone.
+func (r *redirector) cancelTogether() {
+	for _, pool := range r.pools {
+		if !pool.rule.isNested || !pool.hasPending || r.opt.PendingOnly {
+			continue
+		}
+		for i := range pool.pgs {
+			p := &pool.pgs[i]
+			from, c := r.wayBack(p)
+			if from == nil {
+				continue
+			}
+			m := r.setItems(p, r.mappingAfter(from, &c))
+			if m == nil {
+				return
+			}
+			m.Reason = "cancels backfills that go together, to move less data"
+			r.plan.Redirects, r.progress = true, true
+			r.saved += int64(1+len(c.along)) * int64(p.bytes)
+			slices.SortFunc(r.byFill, compareFill)
+		}
+	}
+}
+
+// wayBack returns such a move from an OSD that does not have a PG's data to one that does, or a nil OSD.
+func (r *redirector) wayBack(p *pg) (*osd, candidate) {
+	r.effort++
+	if !p.movable() || p.missing(p.acting) < 2 {
+		return nil, candidate{}
+	}
+	isPending := func(o *osd) bool { return o != nil && o.group != nil && !slices.Contains(p.acting, o.id) }
+	holder := func(p *pg, accepts func(*osd) bool) *osd {
+		for _, id := range p.acting {
+			o := r.osd(id)
+			if o != nil && o.group != nil && r.osdmap.IsUp(id) && !slices.Contains(p.osds, id) && accepts(o) {
+				return o
+			}
+		}
+		return nil
+	}
+	for _, id := range p.osds {
+		from, c := r.osd(id), candidate{pg: p}
+		isWayBack := func(to *osd) bool {
+			c.to, c.along = to, r.companions(p, from, to, holder)
+			allPending := !slices.ContainsFunc(c.along, func(other shift) bool { return !isPending(other.from) })
+			return len(c.along) > 0 && allPending && r.isPossible(from, &c)
+		}
+		if isPending(from) && holder(p, isWayBack) != nil {
+			return from, c
+		}
+	}
+	return nil, candidate{}
 }
