@@ -6,15 +6,10 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"zeph/internal/sim"
 	"zeph/internal/sim/scenario"
 )
-
-// historyPatience is the timeout for the linearizability check of one object's history. It is long enough that a slow
-// machine reaches the same result as a fast one.
-const historyPatience = 5 * time.Minute
 
 // simulate runs each scenario with each seed. The reports are ordered by scenario, then by seed.
 func (j *grading) simulate(scenarios ...*scenario.Scenario) ([]*sim.Report, error) {
@@ -93,6 +88,5 @@ func run(o sim.Options) (r *sim.Report, err error) {
 			err = fmt.Errorf("the simulator stopped with seed %d, which is a bug in Zeph, not in your answer: %v", o.Seed, e)
 		}
 	}()
-	o.HistoryTimeout = historyPatience
 	return sim.Run(o), nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"zeph/internal/sim/history"
 )
@@ -17,22 +16,22 @@ type historyChecker struct {
 }
 
 // checkHistory checks that the client history is linearizable (I1, I5).
-func (ck *historyChecker) checkHistory(timeout time.Duration) history.Verdict {
+func (ck *historyChecker) checkHistory(maxSteps int) history.Verdict {
 	ck.checkReadValues()
 	within, beyond := ck.budget.splitHistory()
-	exposed := history.Check(beyond, timeout)
+	exposed := history.Check(beyond, maxSteps)
 	for _, bad := range exposed.Violations {
 		ck.budget.noteLoss(bad.Object, bad.First.Begin)
 	}
 	ck.checkCoveredWrites(beyond)
-	v := history.Check(within, timeout)
+	v := history.Check(within, maxSteps)
 	for i := range v.Violations {
 		bad := &v.Violations[i]
 		ck.violations = append(ck.violations, newViolation(WrongData, bad.First.End, "not linearizable (I1, I5)", bad.String(), ck.c.objectSubject(bad.Object)))
 	}
 	v.Undecided = slices.Compact(slices.Sorted(slices.Values(append(v.Undecided, exposed.Undecided...))))
 	for _, object := range v.Undecided {
-		text := fmt.Sprintf("the history of %s was not checked within %v; use more objects or fewer clients", object, timeout)
+		text := fmt.Sprintf("the history of %s was not checked within %d steps; use more objects or fewer clients", object, maxSteps)
 		ck.violationOf(Undecided, "a history is undecided", text, ck.c.objectSubject(object))
 	}
 	slices.SortStableFunc(ck.violations, func(a, b Violation) int { return cmp.Compare(a.At, b.At) })

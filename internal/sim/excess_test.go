@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"zeph/internal/core"
 	"zeph/internal/sim/history"
@@ -141,7 +140,7 @@ seconds: 1`)
 	}
 }
 
-// TestUndecidedHistory checks that a history fails the run if the search for an order runs out of time.
+// TestUndecidedHistory checks that a history fails the run if the search for an order runs out of steps.
 func TestUndecidedHistory(t *testing.T) {
 	t.Parallel()
 	run := idleCluster(t)
@@ -153,7 +152,7 @@ func TestUndecidedHistory(t *testing.T) {
 	}
 	run.ledger.history = append(run.ledger.history,
 		history.Operation{Object: "reg.0", Kind: history.Swap, Expected: "none;", Value: "x;", Outcome: history.Done, Begin: 2, End: 3})
-	v := (&historyChecker{run.findings, run.ledger}).checkHistory(10 * time.Millisecond)
+	v := (&historyChecker{run.findings, run.ledger}).checkHistory(100_000)
 	if r := run.report(&v); r.OK || !slices.Equal(r.Undecided, []string{"reg.0"}) {
 		t.Errorf("undecided %v, violations %v", r.Undecided, r.Violations)
 	}

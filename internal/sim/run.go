@@ -55,8 +55,8 @@ type Options struct {
 	// Quiet limits the report to violations. The trace hash is omitted, and so is the narrative of events unless the
 	// scenario has steps.
 	Quiet bool
-	// HistoryTimeout limits the time spent checking one object's history; default 10 s.
-	HistoryTimeout time.Duration
+	// HistorySteps limits the search for a legal order of one object's operations; default history.DefaultSteps.
+	HistorySteps int
 
 	// Measure fills in Report.Measured, which a run always has if its scenario is an experiment.
 	Measure bool
@@ -147,7 +147,7 @@ type Report struct {
 	Violations []Violation       `json:"violations"`
 	Counts     Counts            `json:"operations"`
 	Objects    int               `json:"objects"`
-	// Undecided lists the objects whose history could not be checked within HistoryTimeout. Each is a violation.
+	// Undecided lists the objects whose history could not be checked within HistorySteps. Each is a violation.
 	Undecided []string `json:"undecided,omitempty"`
 	// Unchecked lists the PGs that stayed down beyond the fault budget, so that their replicas were not compared.
 	Unchecked []string `json:"unchecked_pgs,omitempty"`
@@ -326,7 +326,7 @@ func (r *Running) conclude() *Report {
 		r.settling.check()
 		r.endSteps()
 		r.endAndCheck()
-		verdict = (&historyChecker{r.findings, r.ledger}).checkHistory(cmp.Or(c.opt.HistoryTimeout, 10*time.Second))
+		verdict = (&historyChecker{r.findings, r.ledger}).checkHistory(cmp.Or(c.opt.HistorySteps, history.DefaultSteps))
 		r.availability = underFaults
 		r.checkExpectations()
 	}

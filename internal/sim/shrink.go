@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/sim/history"
 	"zeph/internal/sim/scenario"
 )
 
@@ -123,8 +124,8 @@ func (s *Shrinking) spellOut() {
 		}
 		o.Strikes = append(o.Strikes, Strike{Kind: strike.Kind, Number: strike.Number, At: strike.At})
 	}
-	if o.HistoryTimeout == 0 {
-		o.HistoryTimeout = 2 * time.Second // a longer timeout would slow down every subsequent run
+	if o.HistorySteps == 0 {
+		o.HistorySteps = history.DefaultSteps / 10 // a higher limit would slow down every subsequent run
 	}
 	s.tryFirst(4, s.cutAfter(o, s.violation().At-r.Began), o)
 	s.oneObject()

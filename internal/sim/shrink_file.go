@@ -20,7 +20,7 @@ func (s *Shrinking) ScenarioFile() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the run cannot be written as a scenario: %w", err)
 	}
-	o := Options{Seed: s.Best.Seed, Luck: s.Best.Luck, Scenario: parsed, HistoryTimeout: s.Best.HistoryTimeout}
+	o := Options{Seed: s.Best.Seed, Luck: s.Best.Luck, Scenario: parsed, HistorySteps: s.Best.HistorySteps}
 	if !s.complains(s.try([]Options{o})[0]) {
 		return nil, errors.New("no scenario file reproduces it, because it depends on the seed's random faults or operations")
 	}

@@ -14,12 +14,15 @@ type Verdict struct {
 	Operations int
 	Objects    int
 	Unknown    int      // operations with an unknown outcome
-	Undecided  []string // objects whose history could not be checked in the time allowed
+	Undecided  []string // objects whose history could not be checked in the steps allowed
 	Violations []Violation
 }
 
-// OK reports whether no violation was found. Undecided objects do not count as violations.
-func (v *Verdict) OK() bool { return len(v.Violations) == 0 }
+// OK reports whether every object's history is known to be linearizable.
+func (v *Verdict) OK() bool { return len(v.Violations) == 0 && len(v.Undecided) == 0 }
+
+// DefaultSteps is the usual limit for Check. A search of that length takes up to half a minute.
+const DefaultSteps = 200_000_000
 
 // Violation is an object whose history is not linearizable.
 type Violation struct {
@@ -40,8 +43,8 @@ func (v *Violation) String() string {
 	return b.String()
 }
 
-// Check checks a history for linearizability. patience is the time limit for each object; 0 means no limit.
-func Check(ops []Operation, patience time.Duration) Verdict {
+// Check checks a history for linearizability. maxSteps limits the search for each object; 0 means no limit.
+func Check(ops []Operation, maxSteps int) Verdict {
 	v := Verdict{Operations: len(ops)}
 	for _, object := range byObject(ops) {
 		v.Objects++
@@ -50,11 +53,11 @@ func Check(ops []Operation, patience time.Duration) Verdict {
 				v.Unknown++
 			}
 		}
-		switch check(object, patience) {
+		switch check(object, maxSteps) {
 		case porcupine.Unknown:
 			v.Undecided = append(v.Undecided, object[0].Object)
 		case porcupine.Illegal:
-			v.Violations = append(v.Violations, explain(object, patience))
+			v.Violations = append(v.Violations, explain(object, maxSteps))
 		}
 	}
 	return v
@@ -84,7 +87,7 @@ func byObject(ops []Operation) [][]Operation {
 // explain finds the first operation that cannot be linearized, by binary search over prefixes of the history. In each
 // prefix, operations that had not yet completed are treated as having an unknown outcome. Binary search works because
 // if a prefix is not linearizable, neither is any longer one.
-func explain(ops []Operation, patience time.Duration) Violation {
+func explain(ops []Operation, maxSteps int) Violation {
 	var ends []time.Duration
 	for i := range ops {
 		if ops[i].Outcome != Unknown {
@@ -95,7 +98,7 @@ func explain(ops []Operation, patience time.Duration) Violation {
 	lo, hi := 0, len(ends)-1
 	for lo < hi {
 		mid := (lo + hi) / 2
-		if check(UpTo(ops, ends[mid]), patience) == porcupine.Illegal {
+		if check(UpTo(ops, ends[mid]), maxSteps) == porcupine.Illegal {
 			hi = mid
 		} else {
 			lo = mid + 1

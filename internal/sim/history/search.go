@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -26,6 +27,8 @@ type search struct {
 	evidence
 	unseen value  // stands for every value that no seen value starts with
 	moves  []move // sorted by start time
+
+	maxGuesses int32 // how many moves that are guesses an order may have
 }
 
 // move is an operation as the search sees it.
@@ -33,6 +36,8 @@ type move struct {
 	*Operation
 	end   time.Duration // the maximum if the outcome is unknown
 	group group
+	// The outcome is unknown, and no client has seen the operation's data, so nothing shows that it took effect.
+	isGuess bool
 }
 
 // group is a set of operations of which only one is worth trying at a time.
@@ -55,10 +60,11 @@ const (
 // position is the state of the search.
 type position struct {
 	value
-	reads  int32 // how many reads have returned a value
-	uses   int32 // how many operations have found the current value since it was written
-	unused bool  // the last operation has an unknown outcome
-	ended  bool  // only operations that never took effect are left
+	reads   int32 // how many reads have returned a value
+	uses    int32 // how many operations have found the current value since it was written
+	guesses int32 // how many of the moves so far are guesses
+	unused  bool  // the last operation has an unknown outcome
+	ended   bool  // only operations that never took effect are left
 }
 
 // node is a position with the moves that can follow it. These depend only on the position and on which moves were
@@ -78,7 +84,10 @@ func (s *search) after(n *node, index int32) (bool, *node) {
 	m, p := &s.moves[index], n.position
 	skipsObserver := n.first[observers] != noMove && n.first[observers] != index
 	skipsOwnGroup := m.group != ungrouped && n.first[m.group] != index
-	if skipsObserver || skipsOwnGroup {
+	if m.isGuess {
+		p.guesses++
+	}
+	if skipsObserver || skipsOwnGroup || p.guesses > s.maxGuesses {
 		return false, n
 	}
 	ok, next := p.value.after(m.Operation)
@@ -141,7 +150,8 @@ func (s *search) addMoves(ops []Operation) []porcupine.Operation {
 			}
 		}
 		all = append(all, porcupine.Operation{Input: int32(len(s.moves)), Call: int64(op.Begin), Return: int64(end)})
-		s.moves = append(s.moves, move{op, end, s.groupOf(op)})
+		isGuess := op.Outcome == Unknown && (op.Kind.Removes() || !s.hasSeen(op.Value))
+		s.moves = append(s.moves, move{op, end, s.groupOf(op), isGuess})
 	}
 	return append(all, porcupine.Operation{Input: int32(endMove), Call: math.MaxInt64 - 2, Return: math.MaxInt64 - 1})
 }
@@ -161,17 +171,60 @@ func (s *search) groupOf(op *Operation) group {
 	return ungrouped
 }
 
-// check checks the history of one object, which must be sorted by start time.
-func check(ops []Operation, patience time.Duration) porcupine.CheckResult {
+// guessLimits are the values of search.maxGuesses that check tries. The search is depth first, and with many unknown
+// outcomes at hand, it can keep a wrong order alive for very long. A search with few guesses drops such an order
+// early. It proves nothing if it fails.
+var guessLimits = []int32{math.MaxInt32, 0, 2, 8, 32}
+
+// firstSteps is how long each of these searches runs in the first round. That is enough for nearly every history.
+const firstSteps = 1 << 20
+
+// check checks the history of one object, which must be sorted by start time. It gives up after maxSteps attempts to
+// make a move, unless that is 0. Unlike a timeout, that limit gives the same verdict on every machine.
+func check(ops []Operation, maxSteps int) porcupine.CheckResult {
 	s := search{evidence: evidenceOf(ops), unseen: existing("?")}
 	if n := len(s.seenValues); n > 0 {
 		s.unseen = existing(s.seenValues[n-1] + "?") // sorts after every seen value
 	}
-	input := s.addMoves(ops)
-	return porcupine.CheckOperationsTimeout(porcupine.Model{
-		Init:  func() any { return s.newNode(position{}, nil, 0) },
-		Step:  func(n, index, _ any) (bool, any) { return s.after(n.(*node), index.(int32)) },
+	input, limits, left := s.addMoves(ops), slices.Clone(guessLimits), cmp.Or(maxSteps, math.MaxInt)
+	for steps := firstSteps; left > 0; steps *= 4 {
+		for _, limit := range slices.Clone(limits) {
+			s.maxGuesses = limit
+			result, used := s.run(input, min(steps, left))
+			left -= used
+			switch {
+			case result == porcupine.Unknown:
+			case result == porcupine.Ok || limit == math.MaxInt32:
+				return result
+			default:
+				limits = slices.DeleteFunc(limits, func(other int32) bool { return other == limit })
+			}
+		}
+	}
+	return porcupine.Unknown
+}
+
+// run searches for at most maxSteps, and also returns how many it has used.
+func (s *search) run(input []porcupine.Operation, maxSteps int) (porcupine.CheckResult, int) {
+	steps := 0
+	isExhausted := func() bool { return steps > maxSteps }
+	isLegal := porcupine.CheckOperations(porcupine.Model{
+		Init: func() any { return s.newNode(position{}, nil, 0) },
+		Step: func(n, index, _ any) (bool, any) {
+			steps++
+			if isExhausted() { // without a legal move, the search backtracks to its start and ends
+				return false, n
+			}
+			return s.after(n.(*node), index.(int32))
+		},
 		Equal: func(a, b any) bool { return a.(*node).position == b.(*node).position },
 		Hash:  func(n any) uint64 { return n.(*node).hash },
-	}, input, patience)
+	}, input)
+	switch {
+	case isLegal:
+		return porcupine.Ok, steps
+	case isExhausted():
+		return porcupine.Unknown, maxSteps
+	}
+	return porcupine.Illegal, steps
 }

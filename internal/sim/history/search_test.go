@@ -1,13 +1,18 @@
 package history
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"zeph/internal/test/testenv"
 )
 
 // TestWithoutTraces checks that pruning the search does not change the result of the linearizability check.
@@ -194,5 +199,30 @@ func makeAlmostLegal(r *rand.Rand, ops []Operation) {
 				break
 			}
 		}
+	}
+}
+
+// TestLongOutage checks a simulated history in which 75 operations time out, and 55 more then complete at once. A search
+// that may use any number of the unknown outcomes does not finish.
+func TestLongOutage(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "searches for millions of steps")
+	text, err := os.ReadFile("testdata/long-outage.jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var ops []Operation
+	for line := range bytes.Lines(text) {
+		var op Operation
+		if err := json.Unmarshal(line, &op); err != nil {
+			t.Fatal(err)
+		}
+		ops = append(ops, op)
+	}
+	if v := Check(ops, DefaultSteps); !v.OK() {
+		t.Errorf("undecided %v, violations %v", v.Undecided, v.Violations)
+	}
+	if v := Check(ops, 1000); v.OK() || len(v.Undecided) != 1 {
+		t.Errorf("a search that gives up passes: %+v", v)
 	}
 }

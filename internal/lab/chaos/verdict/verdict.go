@@ -35,9 +35,6 @@ func (v *Verdict) Late() bool {
 
 const lowRate = "operations per second completed"
 
-// linearizeTimeout bounds the linearizability check for one object.
-const linearizeTimeout = 20 * time.Second
-
 // Verdict is the checkers' result for a run.
 type Verdict struct {
 	Result   Result    `json:"result"`
@@ -246,12 +243,12 @@ func (r *run) hadFault() bool {
 
 // checkLinearizable uses porcupine to check that each object's history is linearizable.
 func (v *Verdict) checkLinearizable(r *run) {
-	found := history.Check(r.operations(), linearizeTimeout)
+	found := history.Check(r.operations(), history.DefaultSteps)
 	for i := range found.Violations {
 		v.addProblem("linearizable", wrongData, "%v", &found.Violations[i])
 	}
 	for _, object := range found.Undecided {
-		v.addDoubt(undecided, "object %s: its history could not be checked within %v", object, linearizeTimeout)
+		v.addDoubt(undecided, "object %s: its history could not be checked within %d steps", object, history.DefaultSteps)
 	}
 }
 
