@@ -32,7 +32,7 @@ type PGInterval struct {
 	Primary osdmap.OSDID   `cbor:"5,keyasint,omitzero"`  // acting primary; meaningless if Acting is empty
 	Size    uint32         `cbor:"6,keyasint,omitzero"`
 	MinSize uint32         `cbor:"7,keyasint,omitzero"`
-	// longest read lease granted to the interval's primary, in microseconds
+	// longest read lease granted to the interval's primary, in microseconds; 0 once that primary has shut down
 	Lease  uint64 `cbor:"8,keyasint,omitzero"`
 	Wrote  bool   `cbor:"9,keyasint,omitzero"`  // the PG may have accepted writes
 	CutOff bool   `cbor:"10,keyasint,omitzero"` // the osdmaps for the start of the interval have been trimmed

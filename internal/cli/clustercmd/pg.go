@@ -201,9 +201,11 @@ func pgUnfoundCommand(a *app.App) *cobra.Command {
 		"Revert a PG's unfound objects to the newest surviving version; newer writes are lost; not in erasure pools",
 		"the unfound objects of pg %s would revert to an older version, and newer acknowledged writes would be lost permanently")
 	revert.Flags().BoolVar(&force, "force", false, "revert even if snapshots then lose objects")
+	remove := runOn("delete", "Delete a PG's unfound objects", "the unfound objects of pg %s would be lost permanently")
+	remove.Flags().BoolVar(&force, "force", false, "also delete objects that could be reverted to an older version")
 	return cmdline.Group("unfound", "List, revert or delete objects that no reachable OSD has",
 		list,
 		revert,
-		runOn("delete", "Delete a PG's unfound objects", "the unfound objects of pg %s would be lost permanently"),
+		remove,
 	)
 }

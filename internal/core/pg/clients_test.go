@@ -316,8 +316,7 @@ func (w *world) printTimes(t *wire.Times) {
 }
 
 func (w *world) clientReply(op *clientOp, body any, bulk []byte, failed *wire.Error) {
-	isRevert := strings.HasPrefix(op.what, "pg unfound revert")
-	if failed != nil && (op.list != nil || isRevert) {
+	if failed != nil && (op.list != nil || strings.HasPrefix(op.what, "pg unfound")) {
 		w.printf("%s: %v", op, failed)
 		return
 	}

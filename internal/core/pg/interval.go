@@ -79,6 +79,7 @@ func (pg *PG) newMap(v View) {
 	oldUp := pg.iv.Up
 	same := !gap && pg.continues(prev, &next)
 	if same && pg.intervalSeq > 0 {
+		pg.own.noteShutdowns()
 		pg.continueInterval()
 		return
 	}
@@ -93,6 +94,7 @@ func (pg *PG) newMap(v View) {
 		next.CutOff = true
 	} else {
 		pg.closeInterval(prev, v.Map.Epoch())
+		pg.own.noteShutdowns()
 	}
 	pg.own.info.Interval, pg.kept = next, false
 	// Keep the previously recorded cause of data movement if the up set is unchanged, because a pg_temp change alone

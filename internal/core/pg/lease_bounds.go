@@ -40,22 +40,24 @@ func (lb *leaseBounds) add(holder wire.PGMember, until time.Duration) {
 }
 
 // assumeAll records a lease bound for every stored interval, as if each had ended with an outstanding lease. It is
-// called at startup, because the process does not know which leases it granted before the restart (6.4).
+// called at startup, because the process does not know which leases it granted or heard of before the restart (6.4).
+//
+// If this store led the last interval, it granted no lease in it. That primary may still be running, on the original of
+// a copied store. But such a copy is unconfirmed, so peering also asks a member that did grant the lease (5.12).
 func (lb *leaseBounds) assumeAll(past []wire.PGInterval) {
 	for _, iv := range past {
 		lb.assume(interval(iv))
 	}
-	lb.assume(*lb.iv)
+	if acting := lb.iv.Acting; len(acting) > 0 && acting[0].Store != lb.cfg.Store {
+		lb.assume(*lb.iv)
+	}
 }
 
-// assume records a bound as if the interval's primary had just been granted a lease. It skips intervals whose primary
-// used this OSD's store, because that incarnation must have exited before this one could open the store, regardless of
-// which machine it ran on (1.6).
+// assume records a bound as if the interval's primary had just been granted a lease.
 func (lb *leaseBounds) assume(iv interval) {
-	if len(iv.Acting) == 0 || iv.Acting[0].Store == lb.cfg.Store {
-		return
+	if len(iv.Acting) > 0 && iv.Lease > 0 {
+		lb.add(iv.Acting[0], lb.now.Mono+lb.settings.plusDrift(iv.leaseDuration()))
 	}
-	lb.add(iv.Acting[0], lb.now.Mono+lb.settings.plusDrift(iv.leaseDuration()))
 }
 
 // prune drops the bounds of expired leases.
@@ -69,17 +71,13 @@ func (lb *leaseBounds) hasEnded(b bound) bool {
 	return lb.now.After(b.until) || hasStopped(lb.m, b.holder)
 }
 
-// hasStopped reports whether the map shows that an incarnation has exited: either it shut down gracefully or a later
-// incarnation has booted. A refused connection is not proof that the incarnation has exited (6.5).
+// hasStopped reports whether the map shows that an incarnation has shut down gracefully. A refused connection is no
+// proof that it has exited. Neither is a later incarnation, which may run on a copy of the store (6.5).
+//
+// The OSD's next boot removes the proof from the map, but every PG processes every epoch, and prunes its bounds in each.
 func hasStopped(m *osdmap.Map, holder wire.PGMember) bool {
 	o, ok := m.OSD(holder.OSD)
-	if !ok || o.Store != holder.Store {
-		return false
-	}
-	if wire.GID(o.GID) == holder.GID {
-		return !o.Up && o.Goodbye
-	}
-	return true // the gid changes only when a later incarnation boots, after this one has exited (1.6)
+	return ok && o.Store == holder.Store && wire.GID(o.GID) == holder.GID && !o.Up && o.Goodbye
 }
 
 // noteParticipant records that an incarnation is taking part in this interval, and so holds no lease from an earlier

@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"slices"
 	"time"
 
 	"zeph/internal/core"
@@ -76,6 +77,15 @@ func (pg *PG) Steps() uint64 { return pg.steps }
 
 // History returns this replica's record of the PG's history. The caller must not modify it.
 func (pg *PG) History() *wire.PGInfo { return &pg.own.info }
+
+// MayHaveServedAlone reports whether one of some incarnations was the PG's only member since this replica was last
+// clean, in a pool that allows that. It also returns true if the maps that would show it have been trimmed.
+func (pg *PG) MayHaveServedAlone(gids []wire.GID) bool {
+	wasAlone := func(iv wire.PGInterval) bool {
+		return iv.MinSize == 1 && (iv.CutOff || (len(iv.Acting) == 1 && slices.Contains(gids, iv.Acting[0].GID)))
+	}
+	return wasAlone(pg.own.info.Interval) || slices.ContainsFunc(pg.own.info.Past, wasAlone)
+}
 
 // Knows reports whether the log contains v, or may have contained it before the log was trimmed.
 func (pg *PG) Knows(v wire.PGVersion) bool {

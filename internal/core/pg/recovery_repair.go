@@ -17,7 +17,7 @@ func (rec *recovery) repairOwn(k store.Key) bool { return rec.repair(k, len(rec.
 // repairLater is like repairOwn, but counts on OSDs that are down. The object is then unfound, so health reports it, and
 // no write can outdate their intact replicas (8.10). Its record must be readable.
 func (rec *recovery) repairLater(k store.Key) bool {
-	return rec.iv.Size > 1 && rec.repair(k, len(salvager{rec}.mayHold(0)) > 0)
+	return rec.iv.Size > 1 && rec.repair(k, len(rec.group.mayHoldSince(0)) > 0)
 }
 
 func (rec *recovery) repair(k store.Key, mayHaveSource bool) bool {

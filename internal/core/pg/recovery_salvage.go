@@ -50,7 +50,7 @@ type salvageJob struct {
 // returned OSDs may have it and cannot be asked, or needsOperator holds, or recovery is still working on it.
 func (s salvager) proveLost(k store.Key) (isLost bool, unasked []osdmap.OSDID) {
 	if lost, ok := s.unfound[k]; ok {
-		if unasked = s.mayHold(lost.since()); len(unasked) > 0 {
+		if unasked = s.group.mayHoldSince(lost.since()); len(unasked) > 0 {
 			return false, unasked
 		}
 		isReverting := slices.ContainsFunc(s.reverter.running, func(r *revert) bool { return r.key == k })
@@ -61,7 +61,7 @@ func (s salvager) proveLost(k store.Key) (isLost bool, unasked []osdmap.OSDID) {
 	}
 	// A scrub sees only the acting set.
 	isUnscrubbed := func(q *peer) bool { return q.hasReplica() && !s.iv.isActing(q.id) }
-	scrubSawAll := !slices.ContainsFunc(s.group.peers, isUnscrubbed) && len(s.mayHold(0)) == 0
+	scrubSawAll := !slices.ContainsFunc(s.group.peers, isUnscrubbed) && len(s.group.mayHoldSince(0)) == 0
 	return !s.own.missing.has(k) && (scrubSawAll || s.iv.Size == 1), nil
 }
 
@@ -86,20 +86,6 @@ func (s salvager) needsOperator(k store.Key) bool {
 	mayBeCurrent := func(f fallback.Fallback) bool { return !outdatesOlder || f.Version.Compare(lost.need) > 0 }
 	d := s.reverter.decide(k, &lost)
 	return d.Action == fallback.Ask && slices.ContainsFunc(d.Fallbacks, mayBeCurrent)
-}
-
-// mayHold is like unaskedSince, but includes former backfill targets that are down.
-func (s salvager) mayHold(since osdmap.Epoch) []osdmap.OSDID {
-	ids := s.group.unaskedSince(since)
-	for _, iv := range s.own.info.Past {
-		for _, id := range iv.Up {
-			mayReturn := id != osdmap.NoOSD && !s.m.IsUp(id) && !isLost(s.m, wire.PGMember{OSD: id}, iv.First)
-			if iv.Last >= since && mayReturn && !slices.Contains(ids, id) {
-				ids = append(ids, id)
-			}
-		}
-	}
-	return ids
 }
 
 // search looks for an intact copy on the OSDs that a scrub has not seen.

@@ -6,9 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"zeph/internal/core"
 	"zeph/internal/core/pg/fallback"
-	"zeph/internal/text/units"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -33,16 +31,6 @@ type reverter struct {
 	queue   []store.Key  // unfound objects that have yet to be examined
 	running []*revert
 	request *revertRequest // the operator's command in progress, or nil
-}
-
-// revertRequest is a "pg unfound revert" or "pg unfound delete" command.
-type revertRequest struct {
-	mode     revertMode
-	force    bool           // a revert may make snapshots lose objects
-	waiting  []core.Request // more than one if the command has been repeated
-	resolved []store.Key
-	obstacle string // why an object is left, if there is more to say than that it has no fallback
-	cost     snapshotCost
 }
 
 // revert is the work on one unfound object.
@@ -72,24 +60,6 @@ func (v *reverter) consider(k store.Key, lost *lostObject) bool {
 	}
 	v.queue = append(v.queue, k)
 	return !k.IsClone()
-}
-
-// handleCommand starts an operator's command. The PG must be serving.
-func (v *reverter) handleCommand(to core.Request, mode revertMode, force bool) {
-	switch unasked := v.recovery.mayHaveUnfound(); {
-	case v.request != nil && v.request.mode == mode && v.request.force == force:
-		v.request.waiting = append(v.request.waiting, to)
-	case v.request != nil:
-		v.host.fail(to, wire.Denied.Errorf("pg %v: another command is still working on its unfound objects", v.cfg.PG))
-	case v.recovery.countUnfound() == 0:
-		v.host.replyJSON(to, fmt.Sprintf("pg %v has no unfound objects", v.cfg.PG), []string{})
-	case len(unasked) > 0:
-		v.host.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", v.cfg.PG, unasked))
-	default:
-		v.stop(nil) // the command covers the objects that are being resolved automatically
-		v.request = &revertRequest{mode: mode, force: force, waiting: []core.Request{to}}
-		v.queue = v.recovery.unfoundKeys()
-	}
 }
 
 // proceed advances the work on the unfound objects. The PG must be serving.
@@ -128,6 +98,13 @@ func (v *reverter) start(k store.Key) {
 	r := &revert{key: k, need: lost.need, since: v.now.Mono}
 	if v.request != nil {
 		r.mode = v.request.mode
+	}
+	if r.mode == deleteOnRequest && !v.request.force {
+		if _, isRevertible := v.otherVersion(k, &lost); isRevertible {
+			v.request.spared = append(v.request.spared, k)
+			v.abandon(r, "")
+			return
+		}
 	}
 	r.fallbacks = v.fallbacks(k, &lost, r.mode)
 	v.running = append(v.running, r)
@@ -398,40 +375,6 @@ func (v *reverter) markMissingOnMembers(k store.Key, version wire.PGVersion) {
 		if !isBeyondCursor(q.info, k) {
 			q.missing.set(k, need)
 		}
-	}
-}
-
-// reply completes the operator's command.
-func (v *reverter) reply() {
-	req, what := v.request, "reverted"
-	v.request = nil
-	if req.mode == deleteOnRequest {
-		what = "deleted"
-	}
-	v.counts.givenUp += uint64(len(req.resolved))
-	text := fmt.Sprintf("pg %v: %s %s", v.cfg.PG, units.CountText(len(req.resolved), "object"), what)
-	if req.cost.objects > 0 {
-		for _, to := range req.waiting {
-			v.host.fail(to, wire.Denied.Errorf("%s, but %v; to accept that loss, add --force", text, &req.cost))
-		}
-		return
-	}
-	switch left := v.recovery.countUnfound(); {
-	case left == 0:
-	case req.obstacle != "":
-		text += fmt.Sprintf("; %d left: %s", left, req.obstacle)
-	case req.mode == revertOnRequest:
-		text += fmt.Sprintf("; %d left without an older version here", left)
-	default:
-		text += fmt.Sprintf("; %d left", left)
-	}
-	names := []string{}
-	slices.SortFunc(req.resolved, store.Key.Compare)
-	for _, k := range reportable(req.resolved) {
-		names = append(names, k.String())
-	}
-	for _, to := range req.waiting {
-		v.host.replyJSON(to, text, names)
 	}
 }
 

@@ -29,6 +29,8 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 	switch {
 	case d.Action == fallback.Wait:
 		return nil
+	case mode != revertIfSafe && len(v.recovery.mayHaveUnfound()) > 0: // an OSD has gone down since the command started
+		return nil
 	case mode == revertOnRequest:
 		return d.Fallbacks
 	case mode == deleteOnRequest:
@@ -41,6 +43,15 @@ func (v *reverter) fallbacks(k store.Key, lost *lostObject, mode revertMode) []f
 	default:
 		return d.Fallbacks[:1] // if it turns out to be corrupt, that is new evidence
 	}
+}
+
+// otherVersion returns the version that "pg unfound revert" would try first, and false if it would restore none.
+func (v *reverter) otherVersion(k store.Key, lost *lostObject) (wire.PGVersion, bool) {
+	all := v.decide(k, lost).Fallbacks
+	if len(all) == 0 || all[0].Absent {
+		return wire.PGVersion{}, false
+	}
+	return all[0].Version, true
 }
 
 // decide returns the decision about an unfound object. A clone or a shard has no older version to go back to.

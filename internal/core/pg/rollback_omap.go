@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"math"
 	"slices"
 
 	"zeph/pkg/osdmap"
@@ -354,112 +353,6 @@ func (rs *restorer) abandon(o *object) {
 			rs.untrack(o)
 			rs.queue.writer.orderWithoutClient(o.key, sub)
 		}
-	})
-}
-
-// readMarks finds out which of the clones in a trimming pass may be the source of an unfinished rollback: only those
-// that have an omap, or whose omap is unknown. It maps each to the error that project returns for its head. It does I/O,
-// so it runs outside the state machine.
-func readMarks(r store.Reader, missing, stored []store.Item) map[store.Key]error {
-	marks := map[store.Key]error{}
-	for i, it := range slices.Concat(missing, stored) {
-		if it.Key.IsClone() && (i < len(missing) || it.Info.OmapRows > 0) {
-			_, marks[it.Key] = project(r, it.Key.Head())
-		}
-	}
-	return marks
-}
-
-// mayBeSource reports whether the trimmer must spare a clone because an unfinished rollback may need it (25.12).
-// missingBefore is the size of the missing set from before marks was read.
-func (tr *trimmer) mayBeSource(k store.Key, marks map[store.Key]error, missingBefore int) bool {
-	err, suspect := marks[k]
-	if !suspect || err != nil {
-		return suspect
-	}
-	if tr.mayRevertToMark(k.Head()) {
-		tr.wanted = true
-		tr.queue.recovery.demand(k.Head())
-		return true
-	}
-	if e := tr.own.lastLogged(k.Head()); e != nil && !mayLeaveMark(e) {
-		return false
-	}
-	if tr.own.missing.has(k.Head()) && !tr.own.missing.has(k) {
-		tr.queue.recovery.demand(k.Head()) // the space that this clone takes may be what recovery is waiting for
-	}
-	unread := tr.own.missing.has(k.Head()) || tr.own.missing.len() != missingBefore
-	tr.wanted = tr.wanted || unread
-	return unread
-}
-
-// mayLeaveMark reports whether a log entry may have left its object marked. Such an entry belongs to no client, and
-// neither does one that reverts to a marked version.
-func mayLeaveMark(e *wire.PGEntry) bool {
-	return !e.Delete && (e.Asker.GID == 0 || e.Asker.GID == math.MaxUint64)
-}
-
-// mayRevertToMark reports whether an object's last writes may be on only one disk, and follow a marked version. If
-// that disk is faulty, the object falls back to that version (5.17), whose rollback then needs its source again.
-func (tr *trimmer) mayRevertToMark(head store.Key) bool {
-	if len(tr.iv.Acting) == 1 && tr.mayHaveLeftMark(head) {
-		return true
-	}
-	isScarce := tr.awaitsSecondCopy(head)
-	isSafe := func(e *wire.PGEntry) bool {
-		if tr.own.wasReplicated(e.Version) {
-			return true
-		}
-		return !isScarce && e.Version.Compare(tr.queue.writer.storedOnActing()) <= 0
-	}
-	if last := tr.own.lastLogged(head); last == nil {
-		lacksOnlyCopy := func(q *peer) bool {
-			return q.missing.has(head) && !tr.own.wasReplicated(q.missing.need[head].Need)
-		}
-		return slices.ContainsFunc(tr.group.members(), lacksOnlyCopy) || (isScarce && tr.mayHaveLeftMark(head))
-	} else if isSafe(last) {
-		return isScarce && tr.mayHaveLeftMark(head)
-	}
-	history := tr.own.historyOf(head)
-	for _, e := range slices.Backward(history) {
-		// A missing set names only an object's newest version, so the earlier ones merely seem replicated (H186).
-		mayOnlySeemSafe := isScarce && e.Version.Epoch >= tr.own.info.LEC
-		if mayLeaveMark(&e) {
-			return true
-		}
-		if isSafe(&e) && !mayOnlySeemSafe {
-			return false
-		}
-	}
-	return !history[0].Prior.IsZero() // the entry before has been trimmed (H176)
-}
-
-// awaitsSecondCopy reports whether a member is missing an object, and fewer than two acting members have it.
-func (tr *trimmer) awaitsSecondCopy(k store.Key) bool {
-	copies := len(tr.group.membersWhere(func(q *peer) bool { return !q.target && q.activated && !q.missing.has(k) }))
-	if tr.own.missing.has(k) {
-		return copies < 2
-	}
-	return copies == 0 && tr.group.isMissingOnMember(k)
-}
-
-// mayHaveLeftMark reports whether another replica may have an object's marked version, while an OSD has stored the
-// writes after it alone. Those count as replicated, although no second disk has them (H183). Only the log can rule
-// that out, so it must show every write to the object since the PG was last clean.
-func (tr *trimmer) mayHaveLeftMark(head store.Key) bool {
-	if tr.iv.MinSize > 1 || tr.iv.Size == 1 {
-		return false
-	}
-	history, newestUnlogged := tr.own.historyOf(head), tr.own.info.LogTail
-	if len(history) > 0 {
-		newestUnlogged = history[0].Prior
-	}
-	if !newestUnlogged.IsZero() && newestUnlogged.Epoch >= tr.own.info.LEC {
-		return true
-	}
-	return slices.ContainsFunc(history, func(e wire.PGEntry) bool {
-		iv := tr.own.intervalAt(e.Version.Epoch)
-		return mayLeaveMark(&e) && iv != nil && len(iv.Acting) > 1
 	})
 }
 

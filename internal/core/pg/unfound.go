@@ -21,7 +21,8 @@ type lostObject struct {
 	replies       replies          // what the OSDs that do not have the needed version have instead
 }
 
-// since returns the epoch from which on the PG's members may have the object, or its fallback.
+// since returns the epoch from which on the PG's members may have the needed version, or a fallback that includes every
+// acknowledged write. Earlier members may still have an older version.
 func (lost *lostObject) since() osdmap.Epoch {
 	if len(lost.history.Writes) == 0 {
 		return lost.need.Epoch
@@ -93,8 +94,8 @@ func (rec *recovery) listUnfound(to core.Request) {
 	for _, k := range reportable(rec.unfoundKeys()) {
 		lost := rec.unfound[k]
 		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Clone: cloneText(k), Need: lost.need.String()}
-		if all := rec.reverter.decide(k, &lost).Fallbacks; len(all) > 0 && !all[0].Absent {
-			one.Prior = all[0].Version.String()
+		if version, exists := rec.reverter.otherVersion(k, &lost); exists {
+			one.Prior = version.String()
 		}
 		u.Objects = append(u.Objects, one)
 	}
@@ -107,13 +108,22 @@ func (rec *recovery) listUnfound(to core.Request) {
 	rec.host.replyJSON(to, "", u)
 }
 
-// mayHaveUnfound returns the OSDs that may have an unfound object, or its fallback, but have not been queried.
+// mayHaveUnfound returns the OSDs that may have any version of an unfound object, but have not been queried. An operator
+// gives up no object before they have, because the newest intact version may be one that has been overwritten (5.10).
 func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
+	if len(rec.unfound) == 0 {
+		return nil
+	}
+	return rec.group.mayHoldSince(0)
+}
+
+// mayFindNeeded reports whether an OSD that has not been queried may have the needed version of an unfound object.
+func (rec *recovery) mayFindNeeded() bool {
 	since := store.LastVersion.Epoch
 	for _, lost := range rec.unfound {
 		since = min(since, lost.since())
 	}
-	return rec.group.unaskedSince(since)
+	return len(rec.group.unaskedSince(since)) > 0
 }
 
 // describeFallbacks adds the decisions about the first unfound objects to the "pg query" reply.
@@ -139,6 +149,20 @@ func (g *group) unaskedSince(since osdmap.Epoch) []osdmap.OSDID {
 			replied, _ := g.replyOf(m)
 			if (!replied || g.hasFailed(m.OSD)) && !isLost(g.m, m, iv.First) && !slices.Contains(ids, m.OSD) {
 				ids = append(ids, m.OSD)
+			}
+		}
+	}
+	return ids
+}
+
+// mayHoldSince is like unaskedSince, but includes former backfill targets that are down.
+func (g *group) mayHoldSince(since osdmap.Epoch) []osdmap.OSDID {
+	ids := g.unaskedSince(since)
+	for _, iv := range g.own.info.Past {
+		for _, id := range iv.Up {
+			mayReturn := id != osdmap.NoOSD && !g.m.IsUp(id) && !isLost(g.m, wire.PGMember{OSD: id}, iv.First)
+			if iv.Last >= since && mayReturn && !slices.Contains(ids, id) {
+				ids = append(ids, id)
 			}
 		}
 	}
@@ -270,7 +294,7 @@ func (rec *recovery) isRecovered(m *missing) bool {
 	}
 	// One corrupt object must not prevent the other objects from regaining their redundancy.
 	onlyCorrupt := !slices.ContainsFunc(rec.unfoundKeys(), func(k store.Key) bool { return !rec.unfound[k].corrupt })
-	return onlyCorrupt || len(rec.mayHaveUnfound()) == 0
+	return onlyCorrupt || !rec.mayFindNeeded()
 }
 
 // hasRecoveredActing reports whether isRecovered holds for all acting OSDs that the PG cannot do without.
