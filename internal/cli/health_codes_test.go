@@ -38,6 +38,7 @@ type healthScript struct {
 	Says     string            `yaml:"says"`
 	Orphans  uint64            `yaml:"orphans"`
 	MaxPGs   uint32            `yaml:"max_pgs"`
+	OldCopy  bool              `yaml:"old_copy"`
 	Unlisted bool              `yaml:"unlisted"`
 }
 
@@ -101,6 +102,9 @@ func (s *healthScript) start(t *testing.T) simulated {
 	}
 	if s.MaxPGs > 0 {
 		c.RestartWithMemoryFor(0, s.MaxPGs)
+	}
+	if s.OldCopy {
+		c.RestartFromOldCopy(0)
 	}
 	if s.Unlisted {
 		c.BreakListings()

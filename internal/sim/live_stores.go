@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"time"
+
 	"zeph/pkg/store"
 	"zeph/pkg/store/mem"
 	"zeph/pkg/wire"
@@ -35,4 +37,16 @@ func (l *Live) RestartWithMemoryFor(osd int, pgs uint32) {
 	c.maxPGs[osd] = pgs
 	c.osds[osd].Crash(false)
 	c.osds[osd].Start()
+}
+
+// RestartFromOldCopy copies an OSD's store, restarts the OSD, and a while later starts it from the copy instead.
+func (l *Live) RestartFromOldCopy(osd int) {
+	o := l.run.c.osds[osd]
+	copied := o.Store().Clone()
+	o.Crash(false)
+	o.Start()
+	l.Advance(l.Now() + 3*time.Second)
+	o.Crash(false)
+	o.disk.store, o.disk.stale = copied, true
+	o.Start()
 }

@@ -22,6 +22,7 @@ func TestAssurances(t *testing.T) {
 		{cluster(func(s *status.Status) { s.PGs.Unconfirmed = 2 }), "Some reads may be blocked", "Served"},
 		{cluster(func(s *status.Status) { s.PGs.Unreplicated = 8 }), "Only one copy in 8", "Safe"},
 		{cluster(checks(status.Check{Code: "POOL_RESTORE_UNFINISHED"})), "Objects may be missing", "Safe"},
+		{cluster(checks(status.Check{Code: "OSD_SPLIT_BRAIN"})), "Objects may be missing", "Safe"},
 		{cluster(checks(status.Check{Code: "OSD_ORPHANED_OBJECTS"})), "Objects may be missing", "Safe"},
 		{cluster(states(status.StateCount{State: "incomplete", Count: 32})), "Unavailable", "that are down"},
 		{cluster(down(3), func(s *status.Status) { s.Flags = []string{"norecover"} }), "norecover", "Recovery starts"},

@@ -246,7 +246,7 @@ func uncapitalized(text string) string { return strings.ToLower(text[:1]) + text
 func dataOf(s *status.Status) Answer {
 	p := &s.PGs
 	lost, shared := pgsWith(p, "down", "incomplete", "stale"), activeCheck(s, "POOL_SHARED_HOST")
-	incomplete := cmp.Or(check(s, "OSD_ORPHANED_OBJECTS"), check(s, "POOL_RESTORE_UNFINISHED"))
+	incomplete := cmp.Or(check(s, "OSD_ORPHANED_OBJECTS"), check(s, "OSD_SPLIT_BRAIN"), check(s, "POOL_RESTORE_UNFINISHED"))
 	switch {
 	case p.Unfound > 0 || p.Corrupt > 0:
 		return unreadable(s)

@@ -34,7 +34,14 @@ type Boot struct {
 	Diverged bool   `cbor:"16,keyasint,omitzero"`  // with Waits: the monitors' maps do not descend from the OSD's newest
 
 	Protocol uint32 `cbor:"17,keyasint,omitzero"` // as in its hello, which a forwarding monitor does not pass on
+
+	// If GIDs does not have the map's gid, the PGs that this store may have served alone, up to MaxAlonePGs of them. The
+	// directory that has taken its place would not have those writes.
+	Alone []PG `cbor:"18,keyasint,omitempty"`
 }
+
+// MaxAlonePGs bounds Boot.Alone.
+const MaxAlonePGs = 256
 
 // Done is the reply to requests that change the osdmap.
 type Done struct {

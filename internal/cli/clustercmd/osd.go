@@ -36,6 +36,8 @@ func osdCommand(a *app.App) *cobra.Command {
 		osdHarmfulCommand(a, "destroy", "Mark OSDs as destroyed, keeping their ids for new stores", "the data of %s would be lost permanently"),
 		osdHarmfulCommand(a, "lost", "Declare the data on OSDs lost, so that PGs continue without it",
 			"PGs would continue without the data of %s, and acknowledged writes that no other OSD has would be lost permanently"),
+		osdHarmfulCommand(a, "dismiss", "Clear OSD_SPLIT_BRAIN, and give up the writes in an OSD's rejected directory",
+			"health would no longer report that a rejected directory of %s may hold acknowledged writes"),
 		osdCheckCommand(a, "ok-to-stop", "Check whether all PGs would keep serving if OSDs stopped", showOkToStop),
 		osdCheckCommand(a, "safe-to-destroy", "Check whether the data on OSDs is no longer needed", showSafeToDestroy),
 	)
@@ -91,7 +93,7 @@ func osdHarmfulCommand(a *app.App, name, short, harm string) *cobra.Command {
 		return runOSDChange(a, cmd, "osd "+name, ids, app.Arguments{"yes": "true", "force": app.BoolArg(force)})
 	})
 	cmd.ValidArgsFunction = a.CompleteOSDs
-	if name != "lost" {
+	if name != "lost" && name != "dismiss" {
 		cmd.Flags().BoolVar(&force, "force", false, "proceed even if their data is still needed, or if that is unknown")
 	}
 	return cmdline.AddYes(cmd, &yes)

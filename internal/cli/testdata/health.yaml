@@ -16,6 +16,7 @@
 #   machines  the machines on which osd.0 is started, one after the other
 #   orphans   the number of objects outside any PG with which osd.0 restarts
 #   max_pgs   the number of PGs that the memory of osd.0 allows after a restart
+#   old_copy  osd.0 starts from an old copy of its directory
 #   unlisted  a planted bug makes every PG look empty
 #   steps     faults and operator actions, as in a scenario: docs/reference/scenario-keys.md
 #   faults    random faults, as in a scenario
@@ -159,6 +160,12 @@ OSD_SLOW_PING_TIME_BACK:
   about: Messages between two OSDs take 600 ms longer.
   steps: [{at: 1s, do: delay, osd: 1, from: osd.2, by: 600ms}]
   says: pings between OSDs take up to … ms
+
+OSD_SPLIT_BRAIN:
+  about: An OSD that serves a pool of size 1 starts from an old copy of its directory.
+  cluster: {size: 1, min_size: 1, pg_num: 8}
+  old_copy: true
+  says: a rejected directory of osd.0 may hold acknowledged writes
 
 OSD_TOO_MANY_PGS:
   about: An OSD restarts with a lower memory limit.

@@ -43,8 +43,7 @@ func (b *boot) plan(l *leader, d *draft) verdict {
 	}
 	if err := b.check(d, &o, exists); err != nil {
 		l.c.log(core.Warn, "boot refused", "osd", id, "err", err)
-		l.refuse(b.asker, err)
-		return done
+		return b.reject(l, d, err)
 	}
 	if d.touches(id) {
 		return later
@@ -74,6 +73,21 @@ func (b *boot) plan(l *leader, d *draft) verdict {
 	d.endReservation(id)
 	d.note("info", l.c.entity.String(), text)
 	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) { l.c.reply(b.asker, &wire.Done{Epoch: e}, nil) })
+	return planned
+}
+
+// reject fails the boot. The OSD then exits, so a split brain has to be recorded first.
+func (b *boot) reject(l *leader, d *draft, err *wire.Error) verdict {
+	if len(b.ask.Alone) > 0 {
+		err = err.Code.Errorf("%s. Keep this directory: it may have served %s alone, and hold acknowledged writes that "+
+			"the cluster does not have; see zeph health detail", err.Text, units.CountText(len(b.ask.Alone), "PG"))
+	}
+	if !d.recordSplitBrain(b.ask) {
+		l.refuse(b.asker, err)
+		return done
+	}
+	d.note("warn", l.c.entity.String(), fmt.Sprintf("a second directory of %v is rejected, and may hold acknowledged writes", b.ask.OSD))
+	d.onCommit = append(d.onCommit, func(osdmap.Epoch) { l.c.fail(b.asker, err) })
 	return planned
 }
 

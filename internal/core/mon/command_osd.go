@@ -25,6 +25,7 @@ var osdCommands = map[string]command{
 	"osd purge":            {args: "id ids yes force", change: reportingLoss(osdPurge), inDoubt: true},
 	"osd replace":          {args: "id ids yes force", change: reportingLoss(osdReplace), inDoubt: true},
 	"osd retire":           {args: "id ids yes", change: reportingLoss(osdRetire)},
+	"osd dismiss":          {args: "id ids yes", change: osdDismiss},
 	"osd set-group":        {args: "flags who", change: osdSetGroup},
 	"osd unset-group":      {args: "flags who", change: osdUnsetGroup},
 	"osd new":              {args: "id store", change: osdNew},
@@ -251,7 +252,7 @@ func (d *draft) purge(id osdmap.OSDID) error {
 	})
 	d.setNoOut(id.String(), false)
 	for _, e := range d.st.config {
-		isItsRecord := (isOSDRecord(e) || e.Who == orphansTarget) && e.Name == id.String()
+		isItsRecord := (isOSDRecord(e) || e.Who == orphansTarget || e.Who == splitBrainTarget) && e.Name == id.String()
 		if e.Who == id.String() || isItsRecord {
 			d.config = append(d.config, configEdit{Who: e.Who, Name: e.Name, Remove: true})
 		}

@@ -80,6 +80,7 @@
 //	fullness.go                                 sets the full flags of the cluster and of pools
 //	quota.go                                    whether omap data counts against a quota
 //	weight.go                                   records the CRUSH weights that fit their OSD's capacity
+//	splitbrain.go                               records rejected directories that may hold acknowledged writes
 //	site.go                                     records the machine on which each OSD boots
 //	watch.go, mute.go                           logs health changes; mutes checks
 //	story.go, story_copying.go                  logs how elections, failovers, recoveries and rebalancings end

@@ -13,7 +13,7 @@ func TestEveryChangeIsClassified(t *testing.T) {
 	t.Parallel()
 	unguarded := strings.Split(""+
 		// These always need --yes. The OSD commands also need the OSD to be down, and check its data themselves.
-		"pool rm,crush set,osd lost,osd destroy,osd purge,osd replace,osd retire,"+
+		"pool rm,crush set,osd lost,osd destroy,osd purge,osd replace,osd retire,osd dismiss,"+
 		// These take no working OSD from a pool and no access from an administrator.
 		"pool quota,pool rename,osd in,osd down,osd new,osd enroll,osd primary-affinity,osd upmap,osd set-group,"+
 		"osd unset-group,osd erasure-code-profile set,osd erasure-code-profile rm,crush rule create-replicated,"+

@@ -47,6 +47,7 @@ type leader struct {
 	recovered   bool
 	balancerOn  bool
 	orphans     map[osdmap.OSDID]softstate.OrphanRecord
+	splitBrains map[osdmap.OSDID]softstate.SplitBrain
 
 	dated   *State           // the state from which datedAt was computed
 	datedAt osdmap.UnixMilli // see lastDate

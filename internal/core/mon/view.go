@@ -38,7 +38,8 @@ func (l *leader) newView() softstate.View {
 	c, st := l.c, l.c.st
 	if l.viewed != st {
 		if l.viewed == nil || l.viewed.configVersion != st.configVersion {
-			l.sites, l.orphans = st.sites(), st.orphans() // too costly to decode for every map
+			// These are too costly to decode for every map.
+			l.sites, l.orphans, l.splitBrains = st.sites(), st.orphans(), st.splitBrains()
 		}
 		l.viewed, l.settings, l.modes = st, st.softSettings(), st.autoscaleModes()
 		l.noOut, l.fitted = st.noOut(), st.fitted()
@@ -57,7 +58,7 @@ func (l *leader) newView() softstate.View {
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
 		NoOut: l.noOut, Fitted: l.fitted, Sites: l.sites, Unconfirmed: l.unconfirmed, Ahead: l.ahead,
-		Recovered: l.recovered, Orphans: l.orphans, BalancerOn: l.balancerOn,
+		Recovered: l.recovered, Orphans: l.orphans, SplitBrains: l.splitBrains, BalancerOn: l.balancerOn,
 	}
 }
 

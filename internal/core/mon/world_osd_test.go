@@ -194,6 +194,9 @@ func (w *world) boot(o *fakeOSD, opts options) {
 			b.Location = append(b.Location, kind+"="+v)
 		}
 	}
+	for seed := range uint32(opts.number("alone", 0)) {
+		b.Alone = append(b.Alone, wire.PG{Pool: 1, Seed: seed})
+	}
 	w.sendOSD(o, "boot", opts, wire.TypeBoot, b)
 }
 

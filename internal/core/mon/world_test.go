@@ -25,6 +25,7 @@ import (
 //	                                 lead none: there is no leader
 //	boot osd.1 host=h1 [gid= store= notes= rack= weight= size= via=b]
 //	boot osd.1 epoch=9               the same, with a newest map of that epoch
+//	boot osd.1 alone=2               the same, from a store that has served that many PGs alone
 //	hosts h1 h1 h2 …                 boot one OSD on each, without printing the details
 //	placement                        print the up sets, and each OSD's number of PGs and deviation
 //	unchecked 1.0 4 1                the next leader inherits this upmap, even if it is illegal

@@ -3,6 +3,7 @@ package osd
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"zeph/internal/core"
@@ -30,6 +31,8 @@ type lifecycle struct {
 	mons  *monitors
 	fetch *fetcher
 	beats *heartbeats
+
+	servedAlone func() []wire.PG // see Core.servedAlone
 
 	rand      *core.Rand    // generates new gids
 	booting   bool          // a Boot request is in flight
@@ -128,6 +131,9 @@ func (l *lifecycle) boot() {
 		OSD: l.cfg.ID, GID: gid, Store: l.super.Store, GIDs: l.runs(), Addrs: l.cfg.Addrs,
 		Location: l.cfg.Location, Weight: l.cfg.Weight, ZeroWeight: l.cfg.ZeroWeight, Class: l.cfg.Class, Size: l.stats.Size,
 		Epoch: l.epoch(), Software: l.cfg.Software, Protocol: l.cfg.Protocol, Host: l.cfg.Host,
+	}
+	if o, _ := l.cur.Map().OSD(l.cfg.ID); o.Store == l.super.Store && !slices.Contains(l.super.GIDs, wire.GID(o.GID)) {
+		ask.Alone = l.servedAlone() // another directory has taken this one's place
 	}
 	l.mons.ask(wire.TypeBoot, ask, bootTimeout, func(a core.Answered) {
 		l.booting = false

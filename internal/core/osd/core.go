@@ -73,6 +73,7 @@ func New(cfg Config) *Core {
 	c.top = &topReports{env: c.env, mons: c.mons}
 	c.ops = &ops{env: c.env, top: c.top, pgs: c.pgs, running: map[core.Request]op{}}
 	c.life = newLifecycle(c.env, c.mons, c.fetch, c.beats)
+	c.life.servedAlone = c.servedAlone
 	c.fetch.onAnswer, c.beats.onAnswer = c.life.joinIfCurrent, c.life.boot
 	c.settings = &clusterSettings{env: c.env}
 	c.beacons = &beacons{

@@ -11,17 +11,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// moved is the state of an OSD that boots from a moved or copied store (Config.Moved). Normally, holding the store's
-// lock proves that the earlier incarnation has exited (protocol 6.5). A copy has its own lock, however, so the earlier
-// incarnation may still be serving from the original. Before booting, the OSD therefore fences that incarnation, in a
-// way that depends on its state in the osdmap:
+// moved is the state of an OSD that boots from a moved or copied store (Config.Moved). A copy has a lock of its own,
+// so the earlier incarnation may still be serving from the original. Before booting, the OSD therefore tries to fence
+// that incarnation, in a way that depends on its state in the osdmap:
 //
 //	up                        wait until it is marked down, and give up after a while
 //	down                      tell all OSDs, so that they grant it no lease; wait for its last lease to expire
 //	stopped cleanly, or none  boot immediately
 //
 // As a result, an OSD whose disk was moved to another machine boots slightly later, and a copy of a directory that is
-// still in use never boots (protocol 1.6).
+// still in use does not boot (protocol 1.6). But the fence does not reach across a partition, so PGs do not rely on it,
+// and wait for that incarnation's leases like any others (protocol 6.5).
 type moved struct {
 	*env
 	mons        *monitors
@@ -185,4 +185,14 @@ func (l *lifecycle) runs() []wire.GID {
 		return []wire.GID{w.run, l.gid}
 	}
 	return []wire.GID{l.gid}
+}
+
+// servedAlone returns the PGs in which this store may have acknowledged writes that no other store has.
+func (c *Core) servedAlone() (pgs []wire.PG) {
+	for _, s := range c.pgs.order {
+		if len(pgs) < wire.MaxAlonePGs && s.pg.MayHaveServedAlone(c.super.GIDs) {
+			pgs = append(pgs, wire.PG(s.id))
+		}
+	}
+	return pgs
 }

@@ -58,7 +58,7 @@ func (r *redundancy) add(v *softstate.View, one pgWithState, mapping *placement.
 func isUninformed(v *softstate.View, pgs []pgWithState) bool {
 	isUnreported := func(one pgWithState) bool { return one.state == "unknown" }
 	mayBeOld := v.HasLostEpochs() || v.Unconfirmed != 0
-	mayBeIncomplete := checkOrphans(v) != nil || checkRestores(v) != nil
+	mayBeIncomplete := checkOrphans(v) != nil || checkSplitBrains(v) != nil || checkRestores(v) != nil
 	return mayBeOld || mayBeIncomplete || slices.ContainsFunc(pgs, isUnreported)
 }
 

@@ -70,6 +70,11 @@ var checkCases = []struct {
 	{"orphans", func(c *cluster) { c.Beacons[1].Orphans = []wire.Orphans{{Pool: 1, Objects: 20}, {Pool: 9, Objects: 1}} },
 		[]string{"WARN OSD_ORPHANED_OBJECTS 2: objects outside any PG are kept on osd.1"},
 		[]string{"20 objects", "of pool data (id 1)", "of a removed pool (id 9)", "store orphans export"}},
+	{"split brain", func(c *cluster) {
+		c.SplitBrains = map[osdmap.OSDID]softstate.SplitBrain{1: {Host: "far", PGs: []string{"1.0", "1.3"}}}
+	},
+		[]string{"WARN OSD_SPLIT_BRAIN 1: a rejected directory of osd.1 may hold acknowledged writes"},
+		[]string{"on far may have served 2 PGs alone: 1.0 1.3", "zeph osd dismiss 1 --yes"}},
 	{"too many PGs", func(c *cluster) {
 		c.Beacons[1].Copies, c.Beacons[1].MaxCopies = 300, 273
 		c.Beacons[2].Copies, c.Beacons[2].MaxCopies = 273, 273

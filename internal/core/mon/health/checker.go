@@ -55,7 +55,7 @@ func findFaults(v *softstate.View, pgs []pgWithState, mayName func(pool string) 
 		checkAvailability(v, pgs), checkDegraded(v, pgs), checkUnfound(v, pgs, mayName), checkCorruptCopies(v, pgs),
 		withRejected(checkCorrupt(v, pgs, mayName), v, pgs, mayName),
 		checkRedundancy(v), checkTooFewDomains(v), checkUnmapped(v), checkResizes(v), checkTooFewPGs(v),
-		checkSharedHosts(v), checkOrphans(v), checkMismatch(v, pgs), checkPGMemory(v),
+		checkSharedHosts(v), checkOrphans(v), checkSplitBrains(v), checkMismatch(v, pgs), checkPGMemory(v),
 		checkPGPNum(v), checkWeights(v), checkHosts(v), checkFailedReplicas(v), checkKept(v), checkGatewayClocks(v),
 	} {
 		if c != nil {

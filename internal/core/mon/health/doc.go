@@ -33,6 +33,7 @@
 //	kept.go                  obsolete data whose removal is not proven
 //	memory.go                OSDs with more PGs than their memory allows
 //	orphans.go, mismatch.go  objects outside any PG; backfills that end with the wrong number of objects
+//	splitbrain.go            rejected directories that may hold acknowledged writes
 //	rule.go, weight.go       CRUSH rules that are not satisfied; weights that no longer fit
 //	sharedhost.go            replicas that separate take steps put on one host
 //	site.go                  disks that have moved to another machine

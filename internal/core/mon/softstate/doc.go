@@ -22,6 +22,7 @@
 //	pg_counts.go                      a PG's counts while its primary is missing objects
 //	holding.go, needed.go             which OSDs are known to have a PG's data, and which down OSDs it needs
 //	orphans.go                        the objects that OSDs keep outside any PG
+//	splitbrain.go                     rejected directories that may hold acknowledged writes
 //	confirmed.go                      when health and status may call the data safe
 //	switchover.go                     PGs that are peering only because of a planned change
 //	fullness.go, counts.go            statistics: how full disks and pools are; sums for the whole cluster

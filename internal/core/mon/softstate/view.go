@@ -34,6 +34,7 @@ type View struct {
 	Fitted        map[osdmap.OSDID]crush.Weight // each OSD's CRUSH weight when it last matched the OSD's capacity
 	Sites         map[osdmap.OSDID]Site         // the machine of each OSD, if it is known
 	Orphans       map[osdmap.OSDID]OrphanRecord // see OrphansOf
+	SplitBrains   map[osdmap.OSDID]SplitBrain   // the OSDs of which a second directory may hold acknowledged writes
 	Unconfirmed   osdmap.Epoch                  // the last epoch before a recovery that the OSDs have yet to confirm; otherwise 0
 	Ahead         map[osdmap.OSDID]osdmap.Epoch // while Unconfirmed is set, the OSDs that have shown a later epoch
 	Recovered     bool                          // the monitors have been through a disaster recovery

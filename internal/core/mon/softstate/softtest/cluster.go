@@ -23,12 +23,13 @@ import (
 type Cluster struct {
 	NoOut []string // the OSDs and buckets that have their own noout flag
 
-	Now       core.Time
-	Map       *osdmap.Map
-	Settings  softstate.Settings // initialized to the default settings
-	Autoscale map[osdmap.PoolID]string
-	Fitted    map[osdmap.OSDID]crush.Weight
-	Sites     map[osdmap.OSDID]softstate.Site
+	Now         core.Time
+	Map         *osdmap.Map
+	Settings    softstate.Settings // initialized to the default settings
+	Autoscale   map[osdmap.PoolID]string
+	Fitted      map[osdmap.OSDID]crush.Weight
+	SplitBrains map[osdmap.OSDID]softstate.SplitBrain
+	Sites       map[osdmap.OSDID]softstate.Site
 
 	Unconfirmed osdmap.Epoch
 	Learner     string   // a fourth monitor, which has no vote; empty if none
@@ -202,7 +203,7 @@ func (c *Cluster) View() *softstate.View {
 	v := &softstate.View{
 		Now: c.Now, Self: softstate.Self{Strays: c.Strays, Name: "a", Clock: c.Now.Wall}, Map: c.Map, Mappings: &c.mappings, Tree: new(softstate.Tree).Of(c.Map.Crush()),
 		Settings: c.Settings, Autoscale: c.Autoscale, NoOut: c.NoOut, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
-		Fitted: c.Fitted, Sites: c.Sites, Unconfirmed: c.Unconfirmed,
+		Fitted: c.Fitted, Sites: c.Sites, SplitBrains: c.SplitBrains, Unconfirmed: c.Unconfirmed,
 	}
 	for _, name := range []string{"a", "b", "c"} {
 		v.Monmap = append(v.Monmap, wire.MonInfo{Name: name, Control: "tcp://" + name + ":7401"})
