@@ -16,6 +16,9 @@ const ms = time.Millisecond
 // splitVotes is enough time for many elections on slow disks. Raft's timers are random, so any of them may be split.
 const splitVotes = 10 * time.Minute
 
+// medianOutage bounds the median of the times that such members are without a leader.
+const medianOutage = 30 * time.Second
+
 func waitForDisk(c *Config) { c.WaitForDisk = true }
 
 // atEachTimeout runs a test with the default election timeout, and at both ends of the monitors' range.
@@ -97,34 +100,47 @@ func testSlowDisksKeepALeader(t *testing.T, edit func(*Config)) {
 	}
 }
 
-// TestSlowDisksElect checks that members with slow disks replace a leader that is killed or whose disk hangs.
-func TestSlowDisksElect(t *testing.T) { atEachTimeout(t, testSlowDisksElect) }
-
-func testSlowDisksElect(t *testing.T, edit func(*Config)) {
-	faults := map[string]func(*cluster, int){"killed": (*cluster).Crash, "hung": (*cluster).Hang}
-	for name, inject := range faults {
-		for _, write := range []time.Duration{800 * ms, 2000 * ms} {
-			t.Run(fmt.Sprint(name, " ", write), func(t *testing.T) {
-				inBubble(t, 3, edit, func(t *testing.T, a *observer) {
-					a.patience = splitVotes
-					for m := range 3 {
-						a.c.slowDown(m, write)
-					}
-					a.commitSomewhere()
-					l := a.commitSomewhere()
-					began := time.Now()
-					a.c.Do(l, core.Barrier{Token: core.Token{N: 1 << 40}})
-					inject(a.c, l)
-					a.c.Do((l+1)%3, core.Barrier{Token: core.Token{N: 1 << 41}})
-					delete(a.leading, l)
-					if next := a.commitSomewhere(); next == l {
-						t.Errorf("member %d still leads", l)
-					}
-					t.Logf("commands work again after %v", time.Since(began))
+// TestSlowDisksElect checks that members with slow disks replace a leader that is killed or whose disk hangs. Any one
+// election may be split again and again, so the tight bound is on the median.
+func TestSlowDisksElect(t *testing.T) {
+	var outages []time.Duration
+	atEachTimeout(t, func(t *testing.T, edit func(*Config)) {
+		for name, inject := range map[string]func(*cluster, int){"killed": (*cluster).Crash, "hung": (*cluster).Hang} {
+			for _, write := range []time.Duration{800 * ms, 2000 * ms} {
+				t.Run(fmt.Sprint(name, " ", write), func(t *testing.T) {
+					outages = append(outages, outageOnSlowDisks(t, edit, write, inject))
 				})
-			})
+			}
 		}
+	})
+	slices.Sort(outages)
+	if len(outages) > 0 && outages[len(outages)/2] > medianOutage {
+		t.Errorf("commands work again after %v; the median must be at most %v", outages, medianOutage)
 	}
+}
+
+// outageOnSlowDisks fails the leader of three members whose writes take a given time, and returns how long it takes
+// until commands work again.
+func outageOnSlowDisks(t *testing.T, edit func(*Config), write time.Duration, inject func(*cluster, int)) (outage time.Duration) {
+	inBubble(t, 3, edit, func(t *testing.T, a *observer) {
+		a.patience = splitVotes
+		for m := range 3 {
+			a.c.slowDown(m, write)
+		}
+		a.commitSomewhere()
+		l := a.commitSomewhere()
+		began := time.Now()
+		a.c.Do(l, core.Barrier{Token: core.Token{N: 1 << 40}})
+		inject(a.c, l)
+		a.c.Do((l+1)%3, core.Barrier{Token: core.Token{N: 1 << 41}})
+		delete(a.leading, l)
+		if next := a.commitSomewhere(); next == l {
+			t.Errorf("member %d still leads", l)
+		}
+		outage = time.Since(began)
+		t.Logf("commands work again after %v", outage)
+	})
+	return outage
 }
 
 // TestSlowLeaderGivesWay checks that a leader whose disk alone is slow is replaced, and that it reports its disk.
