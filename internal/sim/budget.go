@@ -254,8 +254,17 @@ func (b *budget) faultyDisks(key store.Key) (disks []osdmap.UUID) {
 	return disks
 }
 
+// mayFailReads reports whether a fault may make reads of an object fail for now. A corrupt record does that to its whole
+// PG, because a primary that serves alone can then no longer tell which objects and clones exist (protocol 8.5, row 7).
+func (b *budget) mayFailReads(key store.Key) bool {
+	hidesObjects := func(f diskFault) bool { return f.inRecord && f.span.Has(key) }
+	pool, _ := b.c.state().Map().Pool(key.Pool)
+	return len(b.faultyDisks(key)) > 0 || (pool.MinSize == 1 && slices.ContainsFunc(b.faults, hidesObjects))
+}
+
 // renew forgets the faults of PGs that are clean and repaired.
 func (b *budget) renew() {
+	b.findSplitBrains()
 	b.faults = slices.DeleteFunc(b.faults, b.isOver)
 	b.renewLoad()
 	for i, name := range b.c.names {

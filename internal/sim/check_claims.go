@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"zeph/internal/view"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
@@ -80,7 +82,7 @@ func (ck *claimChecker) poll() {
 	if leader := c.log.servingLeader(); leader == nil || !c.canReport(leader) || c.followed != nil {
 		return
 	}
-	facts := slices.Concat(ck.pgFacts(), ck.objectFacts(), ck.diskFacts())
+	facts := slices.Concat(ck.pgFacts(), ck.objectFacts(), ck.lossFacts(), ck.diskFacts())
 	if len(facts) == 0 {
 		return
 	}
@@ -160,18 +162,24 @@ func (ck *claimChecker) pgFacts() (facts []fact) {
 	return facts
 }
 
-// objectFacts returns the acknowledged objects that the disks of the running OSDs do not have. It skips those that a
-// faulty disk affects: nothing may have read them yet, and pgFacts covers them once something has.
+// objectFacts returns the acknowledged objects that the disks of the running OSDs do not have. A faulty disk counts
+// as having every object, because nothing may have read it yet. lossFacts covers what has been detected.
 func (ck *claimChecker) objectFacts() (facts []fact) {
 	for _, name := range ck.c.names {
 		v, exists := ck.ledger.mustSurvive(name)
 		key := ck.c.keyOf(name)
-		if !exists || ck.needs.isExcused(key) {
+		if !exists || ck.ledger.mayHaveBeenRemoved(name) || ck.budget.isBeyond(name) {
 			continue
 		}
+		pg := ck.c.pgOf(name)
+		faulty, need := ck.budget.faultyDisks(key), ck.c.readsNeed(pg)
 		var have holders
 		var unnoticed []*Node // dead holders that the map still has up; one that is out is not acting
 		for id, o := range ck.c.osds {
+			if slices.Contains(faulty, ck.c.stores[id]) && (!isDead(o) || ck.c.state().Map().IsUp(osdmap.OSDID(id))) {
+				need--
+				continue
+			}
 			for _, info := range o.Store().Versions(key) {
 				switch {
 				case wire.PGVersion(info.Version).Compare(v) < 0:
@@ -182,12 +190,42 @@ func (ck *claimChecker) objectFacts() (facts []fact) {
 				}
 			}
 		}
-		if id := ck.c.pgOf(name); have.count() < ck.c.readsNeed(id) {
+		if have.count() < need {
 			text := "the running OSDs do not have " + name
-			facts = append(facts, fact{text, []claim{dataIsSafe, allIsWell}, append(unnoticed, ck.c.actingNodes(id)...)})
+			facts = append(facts, fact{text, []claim{dataIsSafe, allIsWell}, append(unnoticed, ck.c.actingNodes(pg)...)})
 		}
 	}
 	return facts
+}
+
+// lossFacts returns the losses that the cluster has detected, and so must report, also beyond the fault budget: objects
+// that a client could not read and that are still corrupt, and split brains whose original has been rejected.
+func (ck *claimChecker) lossFacts() (facts []fact) {
+	refutes := []claim{dataIsSafe, allIsWell}
+	for _, name := range ck.c.names {
+		if id := ck.c.pgOf(name); ck.ledger.damaged[name] && ck.c.isCorruptForReads(id, ck.c.keyOf(name)) {
+			facts = append(facts, fact{"a read has found " + name + " corrupt", refutes, ck.c.actingNodes(id)})
+		}
+	}
+	for _, o := range ck.budget.rejectedOriginals() {
+		facts = append(facts, fact{"the rejected directory of " + o.name + " has served alone", refutes, nil})
+	}
+	return facts
+}
+
+// isCorruptForReads reports whether some acting OSDs have an object corrupt, and too few have it intact.
+func (c *Cluster) isCorruptForReads(id osdmap.PGID, key store.Key) bool {
+	intact, corrupt := 0, 0
+	for _, o := range c.actingNodes(id) {
+		switch v, err := o.Store().Verify(key); {
+		case errors.Is(err, store.ErrNotFound):
+		case err != nil || len(v.Damage) > 0:
+			corrupt++
+		default:
+			intact++
+		}
+	}
+	return corrupt > 0 && intact < c.readsNeed(id)
 }
 
 // diskFacts returns the OSDs that the leader calls safe to destroy, although they have the last copy of an object.

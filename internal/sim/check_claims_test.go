@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/sim/history"
 	"zeph/internal/sim/scenario"
 )
 
@@ -96,6 +97,40 @@ func TestSafeToDestroyChecker(t *testing.T) {
 		})
 		if fires != isLastCopy {
 			t.Errorf("last copy %v: got %v", isLastCopy, run.findings.violations)
+		}
+	}
+}
+
+// TestDetectedLossIsReported corrupts the only replica of the objects, which is beyond the fault budget. Once a client
+// has read one, the real status must admit it, and a status that keeps reassuring must not pass.
+func TestDetectedLossIsReported(t *testing.T) {
+	t.Parallel()
+	for _, lies := range []bool{false, true} {
+		s := &scenario.Scenario{Mons: 1, OSDs: 1, PGs: 1, Size: 1, MinSize: 1, Seconds: 30}
+		s.Fill()
+		run := NewRunning(Options{Seed: 1, Scenario: s, Quiet: true})
+		run.checkers.claims.isOn = true
+		if lies {
+			run.checkers.claims.claims = func() []claim { return []claim{dataIsSafe} }
+		}
+		if !run.begin() {
+			t.Fatal(run.findings.violations)
+		}
+		c := run.c
+		c.w.Run(c.w.now + time.Second)
+		for _, cl := range run.clients.all {
+			cl.stopped = true
+		}
+		c.w.Run(c.w.now + time.Second)
+		for _, name := range c.names {
+			run.budget.charge(run.budget.faultOf(c.osds[0], c.pgOf(name), name))
+			c.osds[0].Store().Damage(c.keyOf(name), 0, 1)
+			run.clients.all[0].begin(history.Read, name, false, time.Second)
+		}
+		c.w.Run(c.w.now + 15*time.Second)
+		isReported := func(v Violation) bool { return v.What == falseAssurance && strings.Contains(v.Text, "a read has found") }
+		if got := run.findings.violations; slices.ContainsFunc(got, isReported) != lies {
+			t.Errorf("status lies: %v; got %v", lies, got)
 		}
 	}
 }

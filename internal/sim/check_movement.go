@@ -2,10 +2,12 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"zeph/internal/sim/scenario"
 	"zeph/internal/text/units"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -19,23 +21,23 @@ const (
 // movement compares the data that a single change moves with the least that would leave the OSDs as full as they end.
 type movement struct {
 	c    *Cluster
-	sent uint64 // bytes that recovery and backfill have delivered
+	sent map[osdmap.PoolID]uint64 // bytes that recovery and backfill have delivered
 
 	changes    []*scenario.Step
-	hasOthers  bool       // a step has been taken for which the least is not known, or while data was moving
-	before     []placedPG // at the first change
-	sentBefore uint64     // at the first change
-	sentAtUndo uint64     // when the change was undone, or else the same
+	hasOthers  bool                     // a step has been taken for which the least is not known, or while data was moving
+	before     []placedPG               // at the first change
+	sentBefore map[osdmap.PoolID]uint64 // at the first change
+	sentAtUndo map[osdmap.PoolID]uint64 // when the change was undone, or else the same
 }
 
 func (m *movement) start(c *Cluster) {
-	m.c = c
+	m.c, m.sent = c, map[osdmap.PoolID]uint64{}
 	before := c.w.onArrival
 	c.w.onArrival = func(from, to *Node, class wire.Class, msg *message) {
-		_, isRecovery := recoveryPool(class, msg)
+		pool, isRecovery := recoveryPool(class, msg)
 		_, isRelayed := msg.body.(*wire.SubReadReply) // a shard travels through its primary, with any placement
 		if isRecovery && !isRelayed {
-			m.sent += uint64(msg.size())
+			m.sent[pool] += uint64(msg.size())
 		}
 		if before != nil {
 			before(from, to, class, msg)
@@ -51,10 +53,11 @@ func (m *movement) noteStep(s *scenario.Step) {
 	case s.Do == "wait" || s.Do == "check" || isCommand("config set"):
 	case len(m.changes) == 0 && s.Do == "balancer":
 	case isUndo:
-		m.changes, m.sentAtUndo = append(m.changes, s), m.sent
+		m.changes, m.sentAtUndo = append(m.changes, s), maps.Clone(m.sent)
 	case len(m.changes) == 0 && (slices.Contains([]string{"add", "drain", "kill"}, s.Do) || isCommand("crush move")):
 		m.hasOthers = m.hasOthers || !m.c.allClean() || s.For > 0 || s.Until != nil
-		m.changes, m.before, m.sentBefore, m.sentAtUndo = append(m.changes, s), m.placement(), m.sent, m.sent
+		m.changes, m.before, m.sentBefore = append(m.changes, s), m.placement(), maps.Clone(m.sent)
+		m.sentAtUndo = m.sentBefore
 	default:
 		m.hasOthers = true
 	}
@@ -78,13 +81,20 @@ func (m *movement) check(f *findings) {
 		largest = max(largest, pg.bytes)
 	}
 	// What had been copied when a change was undone is wasted, and what had arrived must go back.
-	wasted := 2 * (m.sentAtUndo - m.sentBefore)
-	together := mostTogether(m.c.state().Map())
-	allowed := together * (least*mostMovedPercent/100 + largest)
+	var sent, wasted, counted uint64
+	now := m.c.state().Map()
+	for pool := range now.Pools() {
+		itsSent := m.sent[pool.ID] - m.sentBefore[pool.ID]
+		itsWaste := min(itsSent, 2*(m.sentAtUndo[pool.ID]-m.sentBefore[pool.ID]))
+		sent, wasted = sent+itsSent, wasted+itsWaste
+		// A nested rule keeps several replicas in a failure domain, and they can only leave it together.
+		counted += (itsSent - itsWaste) / uint64(max(1, choicesOf(now, pool.Rule)[0].most))
+	}
+	allowed := least*mostMovedPercent/100 + largest
 	if m.changes[0].Do == "kill" {
 		allowed *= 2 // recovery must not wait for a plan, so the data goes where CRUSH puts it, and may then move again
 	}
-	if sent := m.sent - m.sentBefore; sent > allowed+wasted {
+	if counted > allowed {
 		f.violation(movesTooMuch, fmt.Sprintf("after %v, %s were copied, although %s would have been enough",
 			m.changes[0], units.SizeText(sent), units.SizeText(least+wasted)))
 	}

@@ -79,13 +79,3 @@ func (pg *placedPG) mayGoTo(targets []osdmap.OSDID, domains map[osdmap.OSDID]cru
 		return isAllowed && !slices.ContainsFunc(pg.osds, staysThere)
 	})
 }
-
-// mostTogether returns how many replicas may have to move for the sake of one. A nested rule keeps several in a failure
-// domain, and they can only leave it together.
-func mostTogether(m *osdmap.Map) uint64 {
-	most := 1
-	for pool := range m.Pools() {
-		most = max(most, choicesOf(m, pool.Rule)[0].most)
-	}
-	return uint64(most)
-}

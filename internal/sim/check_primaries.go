@@ -8,6 +8,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
+const twoPrimaries = "two primaries serve at once (I2)"
+
 // primaryChecker checks the OSDs' maps, and which OSD serves each PG.
 type primaryChecker struct {
 	checker
@@ -87,7 +89,7 @@ func (ck *primaryChecker) checkPrimaries() (active int) {
 		}
 	}
 	for _, d := range conflicts {
-		ck.violation("two primaries serve at once (I2)", d.text, subject{pg: d.pg})
+		ck.violation(twoPrimaries, d.text, subject{pg: d.pg})
 	}
 	return active
 }
@@ -109,7 +111,7 @@ func (ck *primaryChecker) checkSinglePrimary(object string) {
 				continue
 			}
 			if server != "" {
-				ck.violation("two primaries serve at once (I2)", fmt.Sprintf("pg %v: %v", id, []string{server, o.name}), subject{pg: id})
+				ck.violation(twoPrimaries, fmt.Sprintf("pg %v: %v", id, []string{server, o.name}), subject{pg: id})
 			}
 			server = o.name
 		}

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -140,9 +141,9 @@ func (s *settling) awaitRest() bool {
 		interval = 10 * time.Second
 	}
 	for end, since := c.w.now+settleLimit, c.w.now; c.w.now < end && !c.w.halted; {
-		epoch, sent := c.state().Epoch(), s.moved.sent
+		epoch, sent := c.state().Epoch(), maps.Clone(s.moved.sent)
 		c.w.Run(c.w.now + time.Second)
-		if c.state().Epoch() != epoch || s.moved.sent != sent {
+		if c.state().Epoch() != epoch || !maps.Equal(s.moved.sent, sent) {
 			since = c.w.now
 		}
 		quiet := quietRounds * interval

@@ -356,12 +356,16 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	}
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).str("value", op.Value).num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
 	cl.set.ledger.count(&op)
+	if op.Kind == history.Read {
+		cl.set.ledger.noteRead(op.Object, d.Err)
+	}
 	cl.set.onEnd(cl.c.poolOf(op.Object).id, &op)
 	if (cl.tenant != nil && !cl.set.checkAccess(cl.tenant, &op, d.Err)) || op.Outcome == 0 {
 		return // the operation definitely had no effect, so leave it out of the history
 	}
 	cl.set.primaries.checkSinglePrimary(op.Object)
 	cl.set.ledger.noteSeen(&op, &d)
+	cl.set.ledger.noteComparison(&op)
 	if op.Kind == history.Compare { // its reply has the version of another write
 		cl.set.ledger.history = append(cl.set.ledger.history, op)
 		return

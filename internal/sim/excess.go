@@ -23,6 +23,7 @@ type excess struct {
 	// The objects that snapshots may report as lost, although their heads are within the budget; never iterated.
 	snapsExposed map[string]*exposure
 	load         loadExcess
+	splits       []splitBrain
 }
 
 // exposure records when an object left the budget, and because of which OSD's disk.
@@ -168,6 +169,8 @@ func cites(what string, invariants ...string) bool {
 // A finding that names neither an object nor a PG is never excused.
 func (b *budget) followsFromExcess(what string, about subject) bool {
 	switch {
+	case what == twoPrimaries && b.isSplit(about.pg):
+		return true
 	case b.why == "" || !cites(what, losses...):
 		return false
 	case what == snapshotLost && b.snapsExposed[about.object] != nil:
@@ -180,11 +183,17 @@ func (b *budget) followsFromExcess(what string, about subject) bool {
 
 // splitHistory divides the history into the part that must be linearizable, and the complete histories of the objects
 // that have left the budget.
+//
+// A comparison uses the record of an object that is corrupt everywhere (protocol 8.10), even if that write was never
+// acknowledged. If that cannot be proven, and the version is given up (see noteGivenUp), the comparison is left out.
 func (b *budget) splitHistory() (within, beyond []history.Operation) {
 	if b.why == "" {
 		return b.ledger.history, nil
 	}
 	for i, op := range b.ledger.history {
+		if b.snapsExposed[op.Object] != nil && slices.Contains(b.ledger.sawRemains, i) {
+			continue
+		}
 		if e := b.exposed[op.Object]; e != nil {
 			within, beyond = append(within, history.UpTo(b.ledger.history[i:i+1], b.c.began+e.at)...), append(beyond, op)
 		} else {

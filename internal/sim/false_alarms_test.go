@@ -21,6 +21,10 @@ func TestNoFalseAlarms(t *testing.T) {
 		{"a revert asks the operator to try again", "testdata/rare/corrupt-target.yaml", 168798477000060, true},
 		{"stale monitors remove a pool that no OSD has seen", "", 168798477001616, true},
 		{"the last holder of an object dies as it is marked out", "", 168798477001922, true},
+		{"stale monitors recreate a pool that the OSDs keep", "", 203542776000403, true},
+		{"a comparison sees a corrupt write that is then deleted", "testdata/rare/decaying-snapshots.yaml", 454, true},
+		{"a lone, unsure OSD cannot read a snapshot", "testdata/rare/decaying-snapshots.yaml", 476, true},
+		{"an OSD serves alone while its copy has taken over", "", 203542776000110, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

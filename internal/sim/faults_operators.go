@@ -139,15 +139,22 @@ func recreatePool(f *fault) {
 			}
 		}
 	}
+	var written osdmap.PoolID
+	recoveries := c.recoveries
 	check := func() {
 		f.operator.read("tmp", "o", func(d objecter.Done) {
-			if reply, ok := d.Body.(*wire.ReadReply); ok && d.Err == nil {
+			// If stale monitors have committed the removal, the OSDs never see it, and the first pool still exists.
+			isFirstPool := d.PG.Pool == written && (c.followed != nil || c.recoveries != recoveries)
+			if reply, ok := d.Body.(*wire.ReadReply); ok && d.Err == nil && !isFirstPool {
 				f.wrongData("a pool's object in another pool (I15)", fmt.Sprintf("%d bytes, version %v", len(d.Bulk), reply.Version))
 			}
 			remove(func(objecter.Done) { f.recreating = false })
 		})
 	}
-	replace := func(objecter.Done) { remove(ifOK(func() { create(ifOK(check)) })) }
+	replace := func(d objecter.Done) {
+		written = d.PG.Pool
+		remove(ifOK(func() { create(ifOK(check)) }))
+	}
 	create(ifOK(func() { f.operator.write("tmp", "o", replace) }))
 }
 

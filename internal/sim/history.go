@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"time"
 
 	"zeph/internal/core/objecter"
@@ -15,19 +16,23 @@ type ledger struct {
 	c       *Cluster
 	history []history.Operation
 	started []Op // operations that clients started during the fault phase
-	counts  Counts
-	orders  orders
-	side    sidePools
+	// The indexes in history of the operations that only compared an object, while it was corrupt on every acting OSD.
+	sawRemains []int
+	counts     Counts
+	orders     orders
+	side       sidePools
 
 	acked          map[string]ackedWrite    // newest acknowledged write of each object
 	seen           map[string]ackedWrite    // in erasure pools, newest version that a client has written or read
 	lastRemove     map[string]time.Duration // start time of the last remove of each object
 	unknownRemoves map[string]time.Duration // start time of each object's last remove whose outcome is unknown
+	damaged        map[string]bool          // the objects whose last read has failed because they are corrupt
 	dataOf         map[string][]byte        // the data that goes with each value; see client_erasure.go
 }
 
 func newLedger(c *Cluster) *ledger {
-	return &ledger{c: c, acked: map[string]ackedWrite{}, seen: map[string]ackedWrite{}, dataOf: map[string][]byte{},
+	return &ledger{
+		damaged: map[string]bool{}, c: c, acked: map[string]ackedWrite{}, seen: map[string]ackedWrite{}, dataOf: map[string][]byte{},
 		lastRemove: map[string]time.Duration{}, unknownRemoves: map[string]time.Duration{},
 		orders: orders{open: map[orderName]int{}, released: map[string]int{}},
 		side:   sidePools{c: c, disks: map[osdmap.PoolID][]*mem.Store{}}}
@@ -77,6 +82,21 @@ func (l *ledger) noteSeen(op *history.Operation, d *objecter.Done) {
 	}
 	if op.Outcome == history.Done && l.c.poolOf(op.Object).K > 0 && version.Compare(l.seen[op.Object].version) > 0 {
 		l.seen[op.Object] = ackedWrite{version: version, removed: op.Kind.Removes(), begun: op.Begin}
+	}
+}
+
+// noteComparison is called just before an operation joins the history.
+func (l *ledger) noteComparison(op *history.Operation) {
+	onlyCompared := op.Outcome == history.Differs || (op.Kind == history.Compare && op.Outcome == history.Done)
+	if onlyCompared && l.c.isCorruptForReads(l.c.pgOf(op.Object), l.c.keyOf(op.Object)) {
+		l.sawRemains = append(l.sawRemains, len(l.history))
+	}
+}
+
+// noteRead records whether a read has found its object corrupt.
+func (l *ledger) noteRead(object string, err error) {
+	if isDamaged := errors.Is(err, wire.Damaged); isDamaged || err == nil {
+		l.damaged[object] = isDamaged
 	}
 }
 

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -202,12 +203,19 @@ func (ck *limitChecker) checkMessageSize(n *Node, body any) {
 	}
 }
 
-// checkPast checks that restarts alone do not lengthen the list of past intervals.
+// checkPast checks that restarts alone do not lengthen the list of past intervals. The same members may be in it twice,
+// for their primary's newest incarnation and for the earlier ones (protocol 4.6).
 func (ck *limitChecker) checkPast(n *Node, notify *wire.PGNotify) {
 	const keptWhole = 2
 	distinct := map[string]bool{}
-	for _, iv := range notify.Info.Past {
+	newest := map[osdmap.UUID]wire.GID{}
+	for _, iv := range slices.Backward(notify.Info.Past) {
 		key := fmt.Sprint(iv.Lease)
+		if len(iv.Acting) > 0 {
+			primary := iv.Acting[0]
+			newest[primary.Store] = cmp.Or(newest[primary.Store], primary.GID)
+			key += fmt.Sprint(primary.GID == newest[primary.Store])
+		}
 		for _, m := range iv.Acting {
 			key += fmt.Sprint(m.OSD, m.Store)
 		}

@@ -18,7 +18,8 @@ import (
 
 // After a disk fault, the simulated operator reads "zeph health" and runs the commands that it advises. Apart from
 // knowing which disk has failed, the operator has no insight into the cluster, so advice that is missing, rejected or
-// harmful shows up as a violation.
+// harmful shows up as a violation. It is no more careful than the commands are: it does not wait for OSDs that are down,
+// and tries the next command if one is of no use.
 
 // operator administers the cluster: it creates the pools, sends commands, restarts daemons and replaces disks.
 type operator struct {
@@ -48,7 +49,7 @@ const adviceEvery = time.Second
 // advisedCommand matches the commands that the operator knows, and their argument. The operator leaves the workload's
 // objects to their clients, whose history has to include every write.
 var advisedCommand = regexp.MustCompile(
-	`zeph (osd lost|pg repair|pg unfound revert|pg unfound delete|put|rm) ([\w-]+/ruin\.\d+|ID|[0-9][0-9a-f.]*(?: [0-9]+)*)`)
+	`zeph (osd lost|osd dismiss|pg repair|pg unfound revert|pg unfound delete|put|rm) ([\w-]+/ruin\.\d+|ID|[0-9][0-9a-f.]*(?: [0-9]+)*)`)
 
 // alert makes the operator follow health's advice until no disk is faulty. Scenario steps do not alert the operator,
 // because in a scenario the later steps play that role.
@@ -117,33 +118,38 @@ func (op *operator) runAdvised(text, name, arg string) bool {
 	if _, object, isObject := strings.Cut(arg, "/"); isObject {
 		return op.replace(text, name, object)
 	}
-	// Before it suggests giving up objects, health advises starting the OSDs that are down.
-	id, err := osdmap.ParsePGID(arg)
-	if err != nil || (name != "pg repair" && !op.allSurvivorsAreUp()) {
-		return true
+	if name == "osd dismiss" {
+		op.dismiss(arg)
+	} else if id, err := osdmap.ParsePGID(arg); err == nil {
+		op.repairPG(id, text, name)
 	}
-	if name == "pg unfound revert" {
-		op.budget.noteRevert(id)
-	}
-	op.repairPG(id, text, name)
 	return true
 }
 
-// repairPG runs an advised command on a PG. If the reply asks for --force, the operator has no better choice.
+// dismiss follows the advice to clear OSD_SPLIT_BRAIN.
+func (op *operator) dismiss(osd string) {
+	op.budget.noteDismissed(osd)
+	op.c.countRareState("operator runs osd dismiss")
+	op.story.narrate("sim", "as health advises, the operator runs zeph osd dismiss "+osd)
+	op.command(nil, "osd dismiss", "id", osd, "yes", "true")
+}
+
+// repairPG runs an advised command on a PG. If it is rejected, the operator does what the error advises first.
 func (op *operator) repairPG(id osdmap.PGID, text, name string, args ...wire.Setting) {
+	if name == "pg unfound delete" || args != nil { // these may take a version from a snapshot
+		op.budget.noteRevert(id)
+	}
 	op.commandPGThen(id, name, func(d objecter.Done) {
 		var objects []string
 		switch {
+		case d.Err != nil && strings.Contains(d.Err.Error(), "run zeph pg unfound revert"):
+			op.onCall.useless = ""
 		case d.Err != nil && strings.HasSuffix(d.Err.Error(), "add --force") && args == nil:
 			op.repairPG(id, text, name, wire.Setting{Name: "force", Value: "true"})
 		case d.Err != nil, strings.HasSuffix(d.Body.(*wire.CommandReply).Text, "has no unfound objects"): // the report was stale
-		case strings.Contains(d.Body.(*wire.CommandReply).Text, " left: "): // the obstacle is no reason to delete the objects instead
 		case name != "pg repair" && json.Unmarshal(d.Bulk, &objects) == nil && len(objects) == 0:
 			op.onCall.useless = text
 		default:
-			if name == "pg unfound delete" { // objects that become unfound later may have a version to revert to
-				op.onCall.useless = ""
-			}
 			op.c.countRareState("operator runs " + name)
 			op.story.narrate("sim", "as health advises, the operator runs "+text)
 		}
@@ -154,12 +160,10 @@ func (op *operator) repairPG(id osdmap.PGID, text, name string, args ...wire.Set
 func (op *operator) replace(text, name, object string) bool {
 	data, hasCopy := op.copies[object]
 	step := wire.Step{Op: wire.StepRemove}
-	switch {
-	case hasCopy != (name == "put"):
+	if hasCopy != (name == "put") {
 		return false
-	case !op.allSurvivorsAreUp():
-		return true
-	case hasCopy:
+	}
+	if hasCopy {
 		step = wire.Step{Op: wire.StepWriteFull, Length: uint64(len(data))}
 	}
 	op.submit(op.writeEvent(object, data, step), func(d objecter.Done) {
@@ -199,15 +203,5 @@ func (op *operator) markLost(arg string) bool {
 	}
 	op.c.countRareState("operator runs osd lost")
 	op.story.narrate("sim", fmt.Sprint("as health advises, the operator runs zeph osd lost ", id))
-	return true
-}
-
-// allSurvivorsAreUp reports whether every OSD is up, except for the one that was removed permanently.
-func (op *operator) allSurvivorsAreUp() bool {
-	for id, o := range op.c.osds {
-		if id != op.c.lost && !(o.Up() && op.c.state().Map().IsUp(osdmap.OSDID(id))) {
-			return false
-		}
-	}
 	return true
 }

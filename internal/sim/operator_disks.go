@@ -47,7 +47,7 @@ func (op *operator) expectedExit(n *Node, err error) (expected bool, repair func
 	case n.disk.failed && errors.Is(err, store.ErrDead):
 		return true, func() { n.disk.failed = false }
 	case n.twin != nil && errors.Is(err, wire.WrongStore): // a duplicate daemon (twin) took over this OSD's id
-		return true, nil
+		return true, func() { op.budget.noteSuperseded(n) }
 	// This OSD id is still being served by a daemon on another node.
 	case n.disk.home != n && errors.Is(err, osd.ErrElsewhere):
 		return true, nil

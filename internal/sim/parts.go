@@ -27,6 +27,7 @@ type allowance interface {
 	faultyDisks(store.Key) []osdmap.UUID // the disks whose injected faults affect an object
 	isBeyond(object string) bool         // the object may lose acknowledged writes
 	hasCorrupted(corruptObject) bool     // the corruption was injected, and may not have been repaired yet
+	rejectedOriginals() []*Node          // the OSDs for which health must report a split brain
 }
 
 // removals is the interface through which the checkers access the clients.

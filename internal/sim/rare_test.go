@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"path/filepath"
 	"testing"
 
 	"zeph/internal/test/testenv"
@@ -34,6 +35,7 @@ func TestRareStates(t *testing.T) {
 		"slow-disk":          "a replica has an acknowledged write that is not on its disk",
 		"slow-goodbye":       "an osd that is no longer up still has a lease",
 		"slow-removal":       "pg continues a removal in a new interval",
+		"split-brain":        "operator runs osd dismiss",
 		"split-divergence":   "pg undoes entries up to a gap in its log",
 		"split-removal":      "pg splits while it is being removed",
 		"torn-shards":        "pg stray undoes a write to uncover a shard",
@@ -48,6 +50,20 @@ func TestRareStates(t *testing.T) {
 				}
 			}
 			t.Errorf("none of %d runs reaches %q", tries, state)
+		})
+	}
+}
+
+// TestAimed runs a few seeds of each scenario in testdata/aimed. The search for a release runs many more.
+func TestAimed(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "simulates runs with many faults")
+	for _, file := range must(filepath.Glob("testdata/aimed/*.yaml")) {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			t.Parallel()
+			for seed := range uint64(5) {
+				mustPass(t, Options{Seed: seed + 1, Scenario: read(file), Quiet: true})
+			}
 		})
 	}
 }

@@ -135,7 +135,7 @@ func (s *snapshots) read(snap osdmap.Snap, object string, done func(error)) {
 		return
 	}
 	op := &history.Operation{Client: s.n.name, Object: object, Kind: history.Read}
-	isFaulty := func() bool { return len(s.set.budget.faultyDisks(s.c.keyOf(object))) > 0 }
+	isFaulty := func() bool { return s.set.budget.mayFailReads(s.c.keyOf(object)) }
 	wasFaulty := isFaulty()
 	s.withMap(snap, func() {
 		s.submit(func(t core.Token) core.Event {

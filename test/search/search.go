@@ -25,16 +25,17 @@ type kind struct {
 	spent time.Duration
 }
 
-// allKinds returns the kinds of runs. The scenarios, which aim at rare states and at planted bugs, share 30% of the time.
+// allKinds returns the kinds of runs. The scenarios, which aim at rare states, at planted bugs and at the protocol's
+// assumptions, share 39% of the time.
 func allKinds(source fs.FS) ([]*kind, error) {
 	codes := []scenario.Code{{K: 2, M: 1}, {K: 2, M: 2}, {K: 4, M: 2}}
 	kinds := []*kind{
-		{flags: "--mixed", options: sim.Options{Mixed: true}, share: 0.45},
-		{flags: "--operator", options: sim.Options{Operator: true}, share: 0.2},
+		{flags: "--mixed", options: sim.Options{Mixed: true}, share: 0.38},
+		{flags: "--operator", options: sim.Options{Operator: true}, share: 0.18},
 		// Only these runs have the clients fetch the shards of small objects.
 		{flags: "--erasure 2+1,2+2,4+2", options: sim.Options{Erasure: codes}, share: 0.05},
 	}
-	for _, dir := range []string{"internal/sim/testdata/rare", "internal/sim/testdata/mutants"} {
+	for _, dir := range []string{"internal/sim/testdata/rare", "internal/sim/testdata/mutants", "internal/sim/testdata/aimed"} {
 		files, err := fs.Glob(source, dir+"/*.yaml")
 		if err != nil || len(files) == 0 {
 			return nil, fmt.Errorf("%s has no scenarios; run the search from the root of the repository", dir)
@@ -44,7 +45,7 @@ func allKinds(source fs.FS) ([]*kind, error) {
 			if err != nil {
 				return nil, err
 			}
-			k.share = 0.15 / float64(len(files))
+			k.share = 0.13 / float64(len(files))
 			kinds = append(kinds, k)
 		}
 	}
