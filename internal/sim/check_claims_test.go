@@ -128,7 +128,9 @@ func TestDetectedLossIsReported(t *testing.T) {
 			run.clients.all[0].begin(history.Read, name, false, time.Second)
 		}
 		c.w.Run(c.w.now + 15*time.Second)
-		isReported := func(v Violation) bool { return v.What == falseAssurance && strings.Contains(v.Text, "a read has found") }
+		isReported := func(v Violation) bool {
+			return v.What == falseAssurance && strings.Contains(v.Text, "a read has found")
+		}
 		if got := run.findings.violations; slices.ContainsFunc(got, isReported) != lies {
 			t.Errorf("status lies: %v; got %v", lies, got)
 		}

@@ -38,7 +38,8 @@ func checkSplitBrains(v *softstate.View) *check {
 		Why: "an OSD's directory was copied or restored, and the cluster has continued with the other one. With min_size 1, " +
 			"the rejected directory could acknowledge writes by itself, and the cluster does not have those",
 		Next: []advice{
-			say("find the pools of these PGs, and raise their min_size to 2 if you can").run("zeph pool ls"),
+			run("zeph pool ls"),
+			say("raise the min_size of these PGs' pools to 2, if you can"),
 			say("keep the directory, and write again what clients have stored since it was copied; to compare an object").
 				run("zeph-osd store inspect --data DIR POOL-ID/OBJECT"),
 			say("then clear this warning").run("zeph osd dismiss %d --yes", int32(ids[0])),
