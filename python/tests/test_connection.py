@@ -14,6 +14,7 @@ import zeph
 from tests import lab
 from zeph import _cluster, errors, rados
 from zeph._connection import Connection, Step
+from zeph._network import Network
 from zeph._placement import next_span, stable_mod
 from zeph._record import PIECE
 from zeph._session import Call
@@ -234,6 +235,21 @@ class TestSplit(unittest.TestCase):
                 pgs.append(stable_mod(at, pg_num))
                 at = next_span(pgs[-1], pg_num)
             self.assertEqual(pgs, sorted(range(pg_num), key=lambda pg: f"{pg:032b}"[::-1]))
+
+    def test_a_sparse_listing_asks_pgs_ahead(self) -> None:
+        cluster = zeph.connect(lab.start().file)
+        self.addCleanup(cluster.close)
+        pool = cluster.pool("demo").in_namespace("sparse")
+        for i in range(20):
+            pool.put(str(i), b"a")
+        with mock.patch("zeph._list._SPARSE", 0):
+            want = [info.name for info in pool.list()]
+        self.assertEqual(20, len(want))
+        with mock.patch.object(Network, "send_ahead", autospec=True, side_effect=Network.send_ahead) as sent:
+            self.assertEqual(want, [info.name for info in pool.list()])
+        self.assertGreater(sent.call_count, 16)
+        for i in range(20):     # these stop with requests in flight
+            self.assertEqual(want[i + 1:i + 3], [info.name for info in pool.list(after=want[i], limit=2)])
 
     def test_listings_and_writes_follow_a_split(self) -> None:
         cluster = lab.start()

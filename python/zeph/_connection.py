@@ -130,6 +130,7 @@ class Page:
 
     objects: list[Listed]
     next: Optional[Position]    # None if there are no more objects
+    pg_num: int = 0             # of the pool, if the page is the last of its PG
 
 
 class Connection:
@@ -363,6 +364,10 @@ class Connection:
         more objects follow. A striped object has size 0 here, because that is the size of its record. The OSD may leave
         out the names that do not start with prefix.
         """
+        return run(self.list_task(pool, namespace, after, limit, snap, prefix))
+
+    def list_task(self, pool: int, namespace: str, after: Optional[Position], limit: int, snap: int, prefix: str) -> Task[Page]:
+        """Like list, as a task."""
         hash, name = after or Position()
         body: Body = {2: namespace, 5: limit, 7: True}  # 7: this client understands Listed.corrupt
         if prefix:  # any start of it will do, and one that is not valid text matches nothing anyway
@@ -372,14 +377,14 @@ class Connection:
             self._places.require(snap)
         if hash or name:
             body[4] = {1: hash, 2: namespace, 3: name}
-        reply, place = run(self._ask_osd(Type.LIST, pool, hash, body))
+        reply, place = yield from self._ask_osd(Type.LIST, pool, hash, body)
         answer = reply.body
         objects = [Listed(o[2], o.get(3) or 0, _version(o.get(4)), _time(o.get(5)), bool(o.get(6))) for o in answer.get(1) or []]
         if answer.get(3):
             return Page(objects, Position(answer[2].get(1) or 0, answer[2].get(3) or ""))
         # The OSD would have rejected the request if the PG had split since the epoch of this place.
         end = next_span(place.pg[1], place.pg_num)
-        return Page(objects, None if end is None else Position(end))
+        return Page(objects, None if end is None else Position(end), place.pg_num)
 
     def position_after(self, namespace: str, name: str) -> Position:
         """Returns the position just after an object, whether it still exists or not."""

@@ -4,13 +4,17 @@ from __future__ import annotations
 from itertools import islice
 from typing import Iterator, Optional
 
-from zeph._connection import Listed
+from zeph._connection import Listed, Page, Position
+from zeph._placement import next_span, stable_mod
 from zeph._record import PLAIN, Record, Records
+from zeph._tasks import Task, run, started
 from zeph._workers import Team
 from zeph.errors import Damaged
 
 _PAGE = 1000        # maximum objects that an OSD returns at a time
 _PARALLEL = 16      # number of records that are read at a time
+_AHEAD = 32         # maximum PGs that are asked before it is their turn
+_SPARSE = 100       # a page with fewer objects takes less time than its round trip
 _NAMED = 10         # maximum corrupt objects named in an error message
 
 
@@ -50,15 +54,44 @@ def _objects(records: Records, prefix: str, after: str, page_size: int, corrupt:
         for listed in page[1:]:
             yield describe(listed) if listed.size else next(looked_up)
 
-    connection = records.connection
-    position = connection.position_after(records.namespace, after) if after else None
-    while True:
-        page = connection.list(records.pool, records.namespace, position, page_size, records.snap, prefix)
+    for page in _pages(records, prefix, after, page_size):
         for name, record in describe_all([listed for listed in page.objects if listed.name.startswith(prefix)]):
             if record is None:
                 corrupt.append(name)
             elif record.exists:
                 yield name, record
-        if page.next is None:
-            return
-        position = page.next
+
+
+def _pages(records: Records, prefix: str, after: str, page_size: int) -> Iterator[Page]:
+    """Yields the pages of a listing in order.
+
+    Most PGs have nothing to report about a small directory, so after such a page, the following PGs are asked ahead.
+    Their replies are awaited only when it is their turn, so a PG that is down delays no earlier object.
+    """
+    connection, pool, namespace, snap = records.connection, records.pool, records.namespace, records.snap
+    position = connection.position_after(namespace, after) if after else None
+    ahead: dict[Optional[Position], Task[Page]] = {}
+    window = 1  # grows, because the caller may only want the first object
+    try:
+        while True:
+            page = run(ahead.pop(position)) if position in ahead else connection.list(pool, namespace, position, page_size, snap, prefix)
+            yield page
+            if page.next is None:
+                return
+            position = page.next
+            if page.pg_num and len(page.objects) < _SPARSE:
+                window = min(4 * window, _AHEAD)
+                if len(ahead) <= window // 2:   # requests that are sent together share the threads' wakeups
+                    for start in islice(_pg_starts(position.hash, page.pg_num), window):
+                        if start not in ahead:
+                            ahead[start] = started(connection.list_task(pool, namespace, start, page_size, snap, prefix))
+    finally:
+        for task in ahead.values():
+            task.close()
+
+
+def _pg_starts(first: int | None, pg_num: int) -> Iterator[Position]:
+    """Yields the position at which a PG starts, given its hash, and the positions of the following PGs."""
+    while first is not None:
+        yield Position(first)
+        first = next_span(stable_mod(first, pg_num), pg_num)

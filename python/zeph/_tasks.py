@@ -37,6 +37,16 @@ def run(task: Task[T]) -> T:
         return result
 
 
+def started(task: Task[T]) -> Task[T]:
+    """Sends a task's first request if that takes no waiting. Pass the task to run later, or close it.
+
+    The task must yield before it ends.
+    """
+    if send := next(task):
+        send()
+    return task
+
+
 def blocking(call: Callable[[], T]) -> Task[T]:
     """Returns a task that makes an ordinary call."""
     yield None
