@@ -8,9 +8,14 @@ import pickle
 import posixpath
 import random
 import shutil
+import subprocess
+import sys
+import tracemalloc
+import zipfile
 from concurrent.futures import ThreadPoolExecutor
 
 import fsspec
+import numpy
 import pandas
 import pyarrow.csv
 import pyarrow.dataset
@@ -21,10 +26,11 @@ from fsspec.tests import abstract
 
 import zeph
 from tests import lab
-from zeph import _localfile
+from zeph import _finalizers, _localfile
 from zeph._connection import Connection
 from zeph._fsbatch import SMALL
 from zeph._network import Network
+from zeph._record import PIECE
 
 FRAME = pandas.DataFrame({"year": [2025, 2025, 2026], "city": ["Köln", "Oslo", "Lima"]})
 
@@ -91,15 +97,63 @@ def test_parquet(fs):
 
 @pytest.mark.parametrize("compression", [None, "gzip"])
 @pytest.mark.parametrize("mode, data", [("w", "new"), ("wb", b"new")])
-def test_only_close_commits(fs, mode, data, compression):
+def test_close_and_collection_commit(fs, mode, data, compression):
     with pytest.raises(KeyError), fs.open("fs/a", mode, compression=compression) as file:
         file.write(data)
         raise KeyError
-    fs.open("fs/a", mode, compression=compression).write(data)
     assert not fs.exists("fs/a")
     with fs.open("fs/a", mode, compression=compression) as file:
         file.write(data)
-    assert (gzip.decompress if compression else bytes)(fs.cat("fs/a")) == b"new"
+    fs.open("fs/b", mode, compression=compression).write(data)
+    cycle = [fs.open("fs/c", mode, compression=compression)]
+    cycle[0].write(data)
+    cycle.append(cycle)
+    del cycle
+    gc.collect()
+    for name in "abc":
+        assert (gzip.decompress if compression else bytes)(fs.cat(f"fs/{name}")) == b"new", name
+
+
+def test_a_failed_open_stores_nothing(fs):
+    pytest.raises(LookupError, fs.open, "fs/a", "w", encoding="none")
+    gc.collect()
+    assert not fs.exists("fs/a")
+
+
+ZIP = 'archive = fsspec.filesystem("zip", fo="zeph://fs/a", mode="w"); archive.pipe_file("member", b"new"); '
+TEXT = 'file = fsspec.open("zeph://fs/a", "w").open(); file.write("new"); '
+
+
+@pytest.mark.parametrize("program, stored", [
+    (ZIP + "archive.close()", b"PK"),
+    (ZIP + "archive.cycle = archive; del archive", b"PK"),
+    (ZIP + "archive.close(); raise KeyboardInterrupt", None),
+    (TEXT, None),
+    (TEXT + 'file.flush(); file.write("er")', b"newer"),
+    ("atexit.register(lambda: file.close()); " + TEXT, b"new"),
+    # The child leaves the file alone, whether it drops it or exits.
+    (TEXT + "file.flush()\nfor drops in 0, 1:\n  if not os.fork(): file = None if drops else file; sys.exit()\n  os.wait()\n"
+     "assert not file.buffer.fs.exists('fs/a')", b"new"),
+], ids=["zip", "zip in a cycle", "interrupted", "unflushed", "flushed", "closed by atexit", "fork"])
+def test_a_file_that_is_open_at_the_exit(fs, program, stored):
+    done = subprocess.run([sys.executable, "-Wignore", "-c", "import atexit, os, sys, fsspec; " + program], capture_output=True, text=True,
+                          timeout=300, check=False)
+    if stored:
+        assert (done.returncode, done.stderr) == (0, "")
+        assert fs.cat("fs/a").startswith(stored)
+        assert stored != b"PK" or zipfile.ZipFile(fs.open("fs/a")).read("member") == b"new"
+    else:
+        assert done.stderr.count("'a' was not stored") == 1 and "Exception ignored" not in done.stderr
+        assert not fs.exists("fs/a")
+
+
+def test_collection_on_the_network_s_thread(fs, monkeypatch):
+    garbage, serve = [fs.open("fs/a", "wb")], Network._serve_link
+    garbage[0].write(b"new")
+    monkeypatch.setattr(Network, "_serve_link", lambda *args: (garbage.clear(), serve(*args))[1])
+    fs.pipe("fs/other", b"")
+    assert not garbage and all(job.done.wait(60) for job in list(_finalizers._unfinished))
+    assert fs.cat("fs/a") == b"new"
 
 
 @pytest.mark.parametrize("compression", [None, "gzip", "bz2", "xz", "zip"])
@@ -185,9 +239,10 @@ def test_a_failure_in_pyarrow_keeps_the_object(fs):
             raise KeyError
     with pytest.raises(OSError, match="BYTE_STREAM_SPLIT"):
         FRAME.to_parquet("zeph://fs/a", use_dictionary=False, column_encoding="BYTE_STREAM_SPLIT")
-    pyarrow.parquet.ParquetWriter("fs/a", table.schema, filesystem=fs).write(table)     # never closed
     gc.collect()
     assert fs.cat("fs/a") == b"old"
+    pyarrow.parquet.ParquetWriter("fs/a", table.schema, filesystem=fs).write(table)     # never closed
+    assert pyarrow.parquet.read_table("fs/a", filesystem=fs) == table
 
 
 def test_transaction(fs):
@@ -214,7 +269,8 @@ def test_directories(fs, pool):
     assert "fs" in fs.ls("zeph://", detail=False)
     assert fs.find("fs", withdirs=True) == ["fs", "fs/d", "fs/d/a", "fs/d/e", "fs/d/e/b"]
     assert fs.ls("fs/d/a") == [fs.info("/fs/d/a")]
-    pytest.raises(IsADirectoryError, fs.rm, "fs/d")
+    with pytest.raises(FileNotFoundError, match="recursive=True"):
+        fs.rm("fs/d")
     pytest.raises(FileNotFoundError, fs.rm, "fs/none")
     pytest.raises(OSError, fs.rmdir, "fs/d")
 
@@ -456,6 +512,90 @@ def test_get_respects_stored_modes(fs, pool, tmp_path, size):
     assert modes == {"new": 0o600, "old": 0o600, "open": 0o600, "usual": 0o644}
 
 
+@pytest.mark.parametrize("size", [1, PIECE + 1])
+def test_put_stores_modes_as_the_command_does(fs, pool, tmp_path, size):
+    tree = tmp_path / "tree"
+    for name in "usual", "private", "own/a", "own/open/a", "group/a":
+        (tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (tree / name).write_bytes(bytes(size if name in ("private", "group/a") else 1))
+        (tree / name).chmod(0o600 if name == "private" else 0o644)
+    for name, mode in ("", 0o755), ("own", 0o700), ("own/open", 0o755), ("group", 0o750):
+        (tree / name).chmod(mode)
+    fs.put(str(tree), "fs/python", recursive=True)
+    fs.put(str(tree / "private"), "fs/python/alone")
+    fs.put(str(tree / "own/a"), "fs/python/own alone")
+    for target, source in ("", ""), ("/alone", "private"), ("/own alone", "own/a"):
+        subprocess.run([lab.program(), "put", "fs/go" + target, tree / source], check=True, capture_output=True, timeout=300)
+    ours, theirs = ({info.name[len(top):]: pool.xattrs(info.name) for info in pool.list(top)} for top in ("python/", "go/"))
+    assert ours == theirs
+    assert (ours["usual"], ours["private"]["file.stat"][:4], ours["group/a"]["file.stat"][:4]) == ({}, b"0600", b"0640")
+
+
+def test_get_of_a_list_holds_one_batch(fs, pool, tmp_path):
+    paths = [f"fs/d/{i}" for i in range(80)]
+    fs.pipe(dict.fromkeys(paths, bytes(SMALL)))
+    tracemalloc.start()
+    try:
+        fs.get(paths, str(tmp_path) + "/")
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert [file.stat().st_size for file in tmp_path.iterdir()] == [SMALL] * 80
+    assert peak < 32 * SMALL    # a batch of 16, and the buffers that it arrives in
+
+
+def test_options_of_the_base_class(fs, tmp_path):
+    fs.pipe({"fs/d/a1": b"0123", "fs/d/e/z": gzip.compress(b"zipped")})
+    assert not fsspec.filesystem("zeph", asynchronous=True).async_impl
+    fs.open("fs/d/a1", default_cache="none").close()
+    assert fs.expand_path("fs/d/a[1]") == ["fs/d/a1"]
+    assert fs.expand_path("fs/d/a[1]", assume_literal=True) == ["fs/d/a[1]"]
+    pytest.raises(FileNotFoundError, fs.copy, "fs/d/a[1]", "fs/b", assume_literal=True)
+    assert fs.cat_file("fs/d/e/z", 1, compression="gzip") == b"ipped"
+    assert list(fs.cat("fs/d", recursive=True, maxdepth=1, on_error="omit")) == ["fs/d/a1"]
+    errors = []
+    assert fs.find("fs/none", on_error=errors.append) == fs.find("fs/none", on_error="omit") == [] and len(errors) == 1
+    for call, source, target in (fs.copy, ["fs/d/a1", "fs/d/e/z"], "fs/c/"), (fs.mv, ["fs/c/a1", "fs/c/z"], "fs/m/"):
+        progress = fsspec.Callback()
+        call(source, target, callback=progress)
+        assert (progress.size, progress.value) == (2, 2)
+        pytest.raises(TypeError, call, source, target, calback=progress)
+    fs.get(["fs/d/a1", "fs/d/e"], str(tmp_path) + "/")
+    assert (tmp_path / "e").is_dir()
+
+
+@pytest.mark.parametrize("integer", [numpy.int64, numpy.uint8])
+def test_numpy_offsets(fs, pool, integer):
+    one, three = integer(1), integer(3)
+    pool.write("a", b"123", one)
+    assert fs.cat_file("fs/a", one, three) == fs.read_block("fs/a", one, integer(2)) == pool.read("a", one, integer(2)) == b"12"
+    assert fs.cat_ranges(["fs/a"] * 2, [one, three], [three, one]) == [b"12", b""]
+    assert fs.cat(["fs/a"], start=one, end=three) == {"fs/a": b"12"}
+
+
+def test_a_missing_pool_is_not_a_missing_file(tmp_path):
+    fs, out = fsspec.filesystem("zeph"), str(tmp_path) + "/"
+    cached = fsspec.filesystem("filecache", fs=fs)
+    with zeph.connect() as cluster:
+        cluster.create_pool("brief", size=1, pg_num=1).put("a", bytes(PIECE + 1))
+        opened = fs.open("brief/a")
+        cluster.command("pool rename", name="brief", to="renamed")
+        try:
+            results = fs.cat_ranges(["brief/a", "typo/a"], 0, 1) + list(fs.cat(["brief/a", "typo/a"], on_error="return").values())
+            for call in (fs.cat, fs.cat_file, fs.open, fs.rm, fs.rm_file, lambda path: fs.get(path, out), lambda path: fs.cat(path + "*"),
+                         lambda path: fs.get([path, path + "b"], out), lambda path: fs.get_file(path, out + "a"),
+                         lambda path: fs.rm(path, recursive=True), lambda path: fs.get_mapper(path[:-2])["a"],
+                         lambda path: fsspec.get_mapper("simplecache::zeph://" + path[:-2])["a"],
+                         lambda path: fsspec.get_mapper("filecache::zeph://" + path[:-2])["a"]):
+                results += [pytest.raises(zeph.Failed, call, path).value for path in ("brief/a", "typo/a")]
+            results.append(pytest.raises(zeph.Failed, cached.open, "brief/a").value)
+        finally:
+            cluster.command("pool rm", name="renamed", name2="renamed", yes=True)
+        results.append(pytest.raises(zeph.Failed, lambda: [opened.seek(at % 2 * PIECE) + len(opened.read(1)) for at in range(10_000)]).value)
+    assert [error for error in results if isinstance(error, OSError) or "pool" not in str(error)] == []
+    assert not (fs.exists("brief") or fs.exists("typo/a") or fs.isfile("typo/a"))
+
+
 def test_get_two_names_of_one_file(fs, pool, tmp_path):
     fs.pipe({"fs/d/a": b"first", "fs/d/b": b"second"})
     (tmp_path / "b").symlink_to("a")
@@ -554,6 +694,16 @@ def test_a_recursive_call_lists_once(fs, tmp_path, requests, source):
         assert requests.count("list") <= 1 + (isinstance(source, list) or "*" in source)    # rm looks for hidden directories
     assert sorted(fs.cat("fs/c", recursive=True, on_error="omit").values()) == sorted(b"%d" % i for i in range(40))
     assert not fs.exists("fs/t")
+
+
+def test_a_missing_file_costs_no_scan(fs, tmp_path, requests):
+    fs.pipe("fs/d/a", b"a")
+    requests.clear()
+    for call in fs.cat, fs.cat_file, fs.open, fs.ukey, fs.rm, fs.rm_file, lambda path: fs.get_file(path, str(tmp_path / "a")):
+        pytest.raises(FileNotFoundError, call, "fs/d/none")
+    pytest.raises(FileNotFoundError, fs.rm, ["fs/d/none", "fs/d/other"])
+    assert "list" not in requests
+    assert fs.exists("fs/d") and fs.isdir("fs/d") and fs.info("fs/d")["type"] == "directory"
 
 
 def test_requests_for_each_file(fs, tmp_path, requests):

@@ -8,14 +8,17 @@ import gc
 import gzip
 import io
 import logging
+import sys
+import threading
 import unittest
+import weakref
 import zipfile
 from typing import Any, AsyncIterator, Callable, Iterator
 from unittest import mock
 
 import zeph
 from tests.fake import FakeConnection
-from zeph import _closing
+from zeph import _closing, _finalizers
 from zeph._record import PIECE
 
 
@@ -31,11 +34,9 @@ class Owner:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    async def __aenter__(self) -> None:
-        pass
 
-    async def __aexit__(self, *_: object) -> None:
-        await asyncio.sleep(0)
+class Careful(Owner):
+    def __del__(self) -> None:
         self.close()
 
 
@@ -122,7 +123,7 @@ class FailedBlocks(Case):
             self.interrupt()
         with self.leaves(b"old"), contextlib.ExitStack() as stack:
             stack.callback(self.text().close)
-            stack.callback(self.interrupt)
+            self.interrupt()
 
     def test_context_manager_from_a_generator(self) -> None:
         @contextlib.contextmanager
@@ -130,28 +131,14 @@ class FailedBlocks(Case):
             with self.text():
                 yield
 
-        @contextlib.contextmanager
-        def by_finally() -> Iterator[None]:
-            file = self.text()
-            try:
-                yield
-            finally:
-                file.close()
-
-        for manager in by_with, by_finally:
-            with self.subTest(manager.__name__), self.leaves(b"old"), manager():
-                self.interrupt()
-
-    def test_an_exit_method_that_handles_another_error(self) -> None:
-        def close() -> None:
-            try:
-                raise OSError
-            except OSError:
-                file.close()
-
-        file = self.text()
-        with self.leaves(b"old"), Owner(close):
+        with self.leaves(b"old"), by_with():
             self.interrupt()
+
+    def test_an_exit_with_an_error(self) -> None:
+        for status in 1, "message", "":
+            with self.assertRaises(SystemExit), self.text():
+                sys.exit(status)
+            self.assertEqual(b"old", self.pool.get("a"))
 
     def test_a_block_that_fails_inside_a_handler(self) -> None:
         def report() -> None:
@@ -161,24 +148,11 @@ class FailedBlocks(Case):
         with self.leaves(b"old"), Owner(report):
             raise KeyError
 
-    def test_an_abandoned_generator(self) -> None:
-        def rows() -> Iterator[None]:
-            with self.text():
-                yield
-
-        next(rows())
-        gc.collect()
-        self.assertEqual(b"old", self.pool.get("a"))
-
     def test_async_with(self) -> None:
         @contextlib.asynccontextmanager
         async def by_generator() -> AsyncIterator[None]:
-            file = self.text()
-            try:
+            with self.text():
                 yield
-            finally:
-                await asyncio.sleep(0)
-                file.close()
 
         async def write(manager: Any, end: str) -> None:
             async with manager:
@@ -193,7 +167,7 @@ class FailedBlocks(Case):
             stack.enter_context(self.text())
             return stack
 
-        for make in (lambda: Owner(self.text().close)), by_generator, by_stack:
+        for make in by_generator, by_stack:
             self.pool.put("a", b"old")
             self.assertRaises(KeyError, asyncio.run, write(make(), "error"))
             self.assertRaises(asyncio.CancelledError, asyncio.run, write(make(), "cancel"))
@@ -211,24 +185,74 @@ class FailedBlocks(Case):
 
     def test_a_flush_does_not_hide_an_interrupted_write(self) -> None:
         with self.leaves(b"old"), contextlib.closing(self.raw()) as raw, gzip.open(raw, "wb", 0) as file:
-            with mock.patch("zeph._writer.Upload.write", side_effect=self.error):
+            with mock.patch("zeph._upload.Upload.write", side_effect=self.error):
                 file.write(bytes(1 << 20))
-
-    def test_finalizers(self) -> None:
-        class Careful(Owner):
-            def __del__(self) -> None:
-                self.close()
-
-        Careful(self.text().close)
-        io.TextIOWrapper(io.BufferedWriter(self.raw())).write("new")
-        gc.collect()
-        self.assertEqual(b"old", self.pool.get("a"))
-        Careful(lambda: self.text().close())    # this file is opened by the finalizer
-        gc.collect()
-        self.assertEqual(b"new", self.pool.get("a"))
 
 
 class DeliberateCloses(Case):
+    def test_a_context_manager_of_the_program(self) -> None:
+        """It may have handled the error, or keep a log of it."""
+        @contextlib.contextmanager
+        def by_finally() -> Iterator[None]:
+            file = self.text()
+            try:
+                yield
+            finally:
+                file.close()
+
+        for make in by_finally, lambda: Owner(self.text().close):
+            with self.leaves(b"new"), make():
+                self.interrupt()
+
+    def test_a_framework_that_closes_its_resources(self) -> None:
+        resources = contextlib.ExitStack()
+        with self.leaves(b"new"), Owner(resources.close):
+            resources.enter_context(self.text())
+            self.interrupt()
+
+    def test_an_exception_that_asks_for_exit_status_zero(self) -> None:
+        class Done(Exception):
+            exit_code = 0
+
+        for error in SystemExit(), SystemExit(0), Done():
+            for opener, data in (self.text, ""), (self.raw, b"new"), (lambda: self.pool.open("a", "w"), "new"):
+                self.pool.put("a", b"old")
+                with self.assertRaises(type(error)), opener() as file:
+                    file.write(data)
+                    raise error
+                self.assertEqual(b"new", self.pool.get("a"))
+
+    def test_a_generator_that_is_closed(self) -> None:
+        def rows() -> Iterator[None]:
+            with self.text():
+                yield
+
+        first = rows()
+        next(first)
+        first.close()
+        self.assertEqual(b"new", self.pool.get("a"))
+        abandoned = rows()
+        next(abandoned)
+        self.pool.put("a", b"retry")
+        del abandoned
+        self.assertEqual(b"retry", self.pool.get("a"))
+
+    def test_a_callback_of_an_event_loop_that_shuts_down(self) -> None:
+        async def record() -> None:
+            file = self.text()
+            try:
+                await asyncio.Event().wait()
+            finally:
+                asyncio.get_running_loop().call_soon(file.close)
+                await asyncio.sleep(0)
+
+        with self.leaves(b"new"):
+            self.interrupt_beside(record)
+
+    def test_in_a_finalizer(self) -> None:
+        Careful(self.text().close)
+        self.assertEqual(b"new", self.pool.get("a"))
+
     def test_in_except(self) -> None:
         with self.leaves(b"new"):
             file = self.text()
@@ -311,23 +335,121 @@ class DeliberateCloses(Case):
 
 
 class UnknownBytecode(Case):
-    def setUp(self) -> None:
-        super().setUp()
-        patch = mock.patch.object(_closing, "_EXIT_AFTER_EXCEPTION", None)
-        patch.start()
-        self.addCleanup(patch.stop)
-        _closing._can_read_frames.cache_clear()
-        self.addCleanup(_closing._can_read_frames.cache_clear)
+    def test_only_the_file_s_own_block_discards(self) -> None:
+        with mock.patch.object(_closing, "_EXIT_AFTER_EXCEPTION", None):
+            with self.leaves(b"new"), self.text():
+                self.interrupt()
+            with self.leaves(b"old"), self.pool.open("a", "w"):
+                self.interrupt()
 
-    def test_a_doubtful_close_fails(self) -> None:
-        with self.assertRaisesRegex(zeph.Failed, "demo/a: nothing was stored.*version of Python"), self.text():
-            raise KeyError
-        self.assertEqual(b"old", self.pool.get("a"))
 
-    def test_other_closes_are_unaffected(self) -> None:
-        self.text().close()
-        self.assertEqual(b"new", self.pool.get("a"))
-        with self.leaves(b"new"), Owner(lambda: self.text().close()):
-            self.interrupt()
-        with self.leaves(b"old"), self.pool.open("a", "w"):
-            self.interrupt()
+class Unclosed(Case):
+    """Files that follow fsspec's convention. fsspec_suite.py has those that are open at a fork or at the exit."""
+
+    SIZES = 3, 2 * PIECE + 1
+
+    def unclosed(self, data: bytes = b"") -> Any:
+        file = self.raw()
+        file._stores_unclosed = True
+        file.write(data)
+        return file
+
+    def holds(self, content: bytes) -> None:
+        """Checks the object, and that no other chunks or notes are left."""
+        self.assertTrue(content == self.pool.get("a"))
+        self.assertEqual(1 + (len(content) // PIECE + 1 if len(content) > PIECE else 0), len(self.osds.objects))
+        self.assertEqual({}, self.pool._record("a").notes)
+
+    def test_it_is_stored(self) -> None:
+        for size in self.SIZES:
+            for old in None, b"old", bytes(PIECE + 1):
+                self.pool.remove("a") if old is None else self.pool.put("a", old)
+                self.unclosed(b"x" * size)
+                self.holds(b"x" * size)
+
+    def test_a_wrapper_in_a_cycle_flushes_first(self) -> None:
+        file: Any = io.TextIOWrapper(self.unclosed())
+        file.write("new")
+        file.cycle, callbacks = file, list(gc.callbacks)
+        del file
+        gc.collect()
+        self.holds(b"new")
+        self.assertEqual(callbacks, gc.callbacks)
+
+    def test_it_does_not_undo_a_change(self) -> None:
+        for size in self.SIZES:
+            for exists in False, True:
+                for is_early in False, True:    # before the first chunk is sent
+                    with self.subTest(size=size, exists=exists, is_early=is_early):
+                        self.pool.put("a", b"same") if exists else self.pool.remove("a")
+                        file = self.unclosed(b"" if is_early else bytes(size))
+                        self.pool.put("a", b"same")
+                        file.write(bytes(size))
+                        with self.assertLogs("zeph", "ERROR") as logs:
+                            del file
+                        self.assertIn("'a' was not stored, because the object changed", logs.output[0])
+                        self.holds(b"same")
+
+    def test_it_does_not_restore_a_removed_object(self) -> None:
+        for size in self.SIZES:
+            self.pool.put("a", b"old")
+            file = self.unclosed(bytes(size))
+            self.pool.remove("a")
+            del file
+            self.assertEqual({}, self.osds.objects)
+
+    def test_it_leaves_the_object_to_an_open_retry(self) -> None:
+        for size in self.SIZES:
+            attempt, retry = self.unclosed(bytes(size)), self.unclosed(b"retry")
+            del attempt, retry
+            self.holds(b"retry")
+
+    def test_a_finalizer_does_not_wait_inside_the_client(self) -> None:
+        """The writes cannot complete until the finalizer has returned, as on the network's thread."""
+        returned = threading.Event()
+        data = b"x" * (PIECE + 1)
+
+        def finish(file: Any) -> None:
+            file.write(data)
+            file.close()
+
+        def by_owner() -> Any:
+            file = self.unclosed()
+            return Careful(lambda: finish(file))
+
+        def by_weak_reference() -> Any:
+            owner = Owner(list)
+            weakref.finalize(owner, finish, self.unclosed())
+            return owner
+
+        def in_a_cycle() -> Any:
+            file = self.unclosed(data)
+            file.cycle = file
+            return file
+
+        for make in (lambda: self.unclosed(data)), in_a_cycle, by_owner, by_weak_reference:
+            self.osds.before_write = lambda *_: None
+            self.pool.put("a", b"old")
+            garbage = [make()]
+            returned.clear()
+            self.osds.before_write = lambda *_: self.assertTrue(returned.wait(60))
+            with mock.patch.object(_finalizers, "_GRACE", 0 if make is by_weak_reference else 600):
+                exec("garbage.clear(); gc.collect()", {"__name__": "zeph._network", "garbage": garbage, "gc": gc})
+            jobs = list(_finalizers._unfinished)
+            returned.set()
+            self.assertEqual([True], [job.done.wait(60) for job in jobs])
+            self.holds(data)
+
+    def test_without_threads(self) -> None:
+        with mock.patch("_thread.start_new_thread", side_effect=RuntimeError):
+            self.unclosed(b"new")
+        self.holds(b"new")
+
+    def test_pool_open_still_discards(self) -> None:
+        self.raw().write(b"new")
+        file = self.raw()
+        file.write(b"new")
+        file.flush()
+        file._settle_at_exit(has_failed=False)
+        file.abort()
+        self.holds(b"old")

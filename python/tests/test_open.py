@@ -149,9 +149,6 @@ class Writing(Case):
                     del file
                     gc.collect()
                 self.assertIn("never closed", logs.output[0])
-                for thread in threading.enumerate():
-                    if thread.name == "zeph-abort":
-                        thread.join()
                 self.assertEqual({}, self.osds.objects)
 
     def test_a_collected_wrapper_leaves_the_commit_to_the_with_block(self) -> None:

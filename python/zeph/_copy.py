@@ -15,8 +15,8 @@ from zeph._reader import Stream
 from zeph._record import PIECE, Record, Records, parse_pairs
 from zeph._retry import Retries, is_conflict
 from zeph._tasks import Task, run
+from zeph._upload import Upload
 from zeph._wire import Op
-from zeph._writer import Upload
 from zeph.errors import Changed, Error, unknown_after
 
 _MAX_STEPS = 1000       # attributes and omap entries in one write; OSDs accept 1024 steps

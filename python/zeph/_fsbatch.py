@@ -5,6 +5,7 @@ data in flight would only make requests time out on a slow network.
 """
 from __future__ import annotations
 
+from collections import deque
 from dataclasses import dataclass
 from typing import Any, Callable, Generic, Iterable, Iterator, Optional, TypeVar
 
@@ -36,10 +37,17 @@ def outcomes(jobs: Iterable[Optional[Job[T]]], is_fatal: Callable[[Exception], b
     No job is running while the caller does, or while jobs is advanced. That is the time for local files, because each
     system call would otherwise pass the interpreter lock to the network's thread. The caller must stop at a fatal error.
     """
+    for done in outcomes_by_batch(jobs, is_fatal, has_effects):
+        while done:
+            yield done.popleft()
+
+
+def outcomes_by_batch(jobs: Iterable[Optional[Job[T]]], is_fatal: Callable[[Exception], bool] = lambda _: True,
+                      has_effects: bool = True) -> Iterator[deque[Outcome[T]]]:
+    """Like outcomes, a batch at a time. The caller frees a batch's results by emptying it."""
     for some in _batches(jobs):
-        done = iter(run_all([job.task for job in some if job], is_fatal, has_effects))
-        for job in some:
-            yield next(done) if job else None
+        done = deque(run_all([job.task for job in some if job], is_fatal, has_effects))
+        yield deque([done.popleft() if job else None for job in some])
 
 
 def _batches(jobs: Iterable[Optional[Job[T]]]) -> Iterator[list[Optional[Job[T]]]]:

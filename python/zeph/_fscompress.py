@@ -7,7 +7,11 @@ from typing import Any
 
 from fsspec.compression import compr
 
+from zeph._closing import is_failure
 from zeph._writer import ObjectWriter
+
+# By the id of their file. If they were garbage along with it, they might be finalized before they have finished.
+_compressors: dict[int, object] = {}
 
 
 class _Spool(io.RawIOBase):
@@ -33,6 +37,7 @@ class Compressed(io.BufferedIOBase):
     def __init__(self, file: ObjectWriter, compression: str) -> None:
         self._file, self._spool = file, _Spool()
         self._compressor = compr[compression](self._spool, mode="w")
+        _compressors[id(self)] = self._compressor
 
     @property
     def closed(self) -> bool:
@@ -70,11 +75,17 @@ class Compressed(io.BufferedIOBase):
         self._compressor.close()
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        if kind:
+        if is_failure(error):
             self.abort()
-        elif not self.closed:
-            with self._file:    # unlike close, this tells it that the block has succeeded
-                self._finish()
+        else:
+            self._finish()
+            self._file.__exit__(kind, error, trace)     # unlike close, this tells it how the block has ended
+
+    def _dealloc_warn(self, wrapper: object) -> None:
+        self._file._dealloc_warn(wrapper)
 
     def __del__(self) -> None:
-        self._compressor.close()    # unlike the inherited finalizer, this does not commit
+        """Completes the data, and leaves the rest to the file's own finalizer."""
+        if _compressors.pop(id(self), None) is not None:
+            self._finish()
+            self._compressor.close()

@@ -3,14 +3,13 @@ from __future__ import annotations
 
 import errno
 import os
+from collections import deque
 from contextlib import ExitStack
-from itertools import islice
 from typing import Iterator
 
 from zeph import _fsbatch as batch
 from zeph import _localfile
 from zeph._fsreads import Locate
-from zeph._get import FIRST
 from zeph._put import Conditions
 from zeph._tasks import Outcome, Task
 from zeph.pool import Pool
@@ -20,8 +19,8 @@ _OPEN = 64  # downloads that are synced together
 Fetched = tuple[bytes, dict[str, bytes]]    # an object's data and attributes
 
 
-def read_small(path: str) -> bytes | None:
-    """Returns the content of a file to upload, or None unless it is a small regular file."""
+def read_small(path: str) -> tuple[bytes, os.stat_result] | None:
+    """Returns the content and status of a file to upload, or None unless it is a small regular file."""
     if not os.path.isfile(path):
         return None
     with open(path, "rb") as file:
@@ -29,43 +28,47 @@ def read_small(path: str) -> bytes | None:
         if was.st_size > batch.SMALL or len(data := file.read(was.st_size + 1)) > was.st_size:    # as in /proc
             return None
         _localfile.check_unchanged(file, was)
-    return data
+    return data, was
 
 
-def upload(pool: Pool, name: str, data: bytes, if_absent: bool) -> batch.Job[int]:
+def upload(pool: Pool, name: str, data: bytes, conditions: Conditions) -> batch.Job[int]:
     """Returns the job that stores a file. Its result is the size."""
     def task() -> Task[int]:
-        return (yield from pool._put_task(name, data, Conditions(if_absent))).size
+        return (yield from pool._put_task(name, data, conditions)).size
     return batch.Job(task(), len(data))
 
 
-def fetch(locate: Locate, path: str, size: int | None) -> batch.Job[Fetched]:
-    """Returns the job that reads a file, whose size is None if it was not listed.
-
-    The job leaves the file to the caller if it is large, has grown, or may be a directory.
-    """
+def fetch(locate: Locate, path: str, size: int) -> batch.Job[Fetched]:
+    """Returns the job that reads a small file. It leaves the file to the caller if it has grown or is gone."""
     def task() -> Task[Fetched | None]:
         try:
             pool, name = locate(path)
-            return (yield from pool._get_at_most(name, batch.SMALL if size is None else size))
-        except (FileNotFoundError, IsADirectoryError):
+            return (yield from pool._get_at_most(name, size, expect=size))
+        except FileNotFoundError:
             return None
-    return batch.Job(task(), FIRST if size is None else size)
+    return batch.Job(task(), size)
 
 
-def save_all(downloads: Iterator[tuple[str, Outcome[Fetched]]], targets: _localfile.Targets) -> Iterator[Outcome[int]]:
-    """Writes what has been fetched to local paths, and yields each size. Other outcomes are passed on."""
-    while some := list(islice(downloads, _OPEN)):
-        unsaved = {path: fetched for path, fetched in some if isinstance(fetched, tuple)}
-        try:
-            _save(unsaved, list(unsaved), targets)
-        except OSError as error:
-            if error.errno not in (errno.ENOSPC, errno.EDQUOT, errno.EMFILE):
-                raise
-            for path in list(unsaved):  # the other temporary files may have taken the room
-                _save(unsaved, [path], targets)
-        for _, fetched in some:
-            yield len(fetched[0]) if isinstance(fetched, tuple) else fetched
+def save_all(paths: Iterator[str], batches: Iterator[deque[Outcome[Fetched]]], targets: _localfile.Targets) -> Iterator[Outcome[int]]:
+    """Writes what has been fetched to local paths, and yields each size. Other outcomes are passed on.
+
+    It has let go of each batch before it fetches the next.
+    """
+    for fetched in batches:
+        while fetched:
+            yield from _save_some([(next(paths), fetched.popleft()) for _ in range(min(_OPEN, len(fetched)))], targets)
+
+
+def _save_some(some: list[tuple[str, Outcome[Fetched]]], targets: _localfile.Targets) -> list[Outcome[int]]:
+    unsaved = {path: fetched for path, fetched in some if isinstance(fetched, tuple)}
+    try:
+        _save(unsaved, list(unsaved), targets)
+    except OSError as error:
+        if error.errno not in (errno.ENOSPC, errno.EDQUOT, errno.EMFILE):
+            raise
+        for path in list(unsaved):  # the other temporary files may have taken the room
+            _save(unsaved, [path], targets)
+    return [len(fetched[0]) if isinstance(fetched, tuple) else fetched for _, fetched in some]
 
 
 def _save(unsaved: dict[str, Fetched], paths: list[str], targets: _localfile.Targets) -> None:

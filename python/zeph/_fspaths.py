@@ -41,22 +41,25 @@ class Selection:
 
     def __init__(self, fs: AbstractFileSystem, paths: Any, removes: bool = False,
                  listed: Mapping[str, object] | None = None,
-                 scanning: Callable[[list[str]], ContextManager[object]] = contextlib.nullcontext) -> None:
+                 scanning: Callable[[list[str]], ContextManager[object]] = contextlib.nullcontext,
+                 literal: bool = False) -> None:
         """The file system may record in listed what it finds while it expands the paths: None for a directory.
 
         The paths are expanded in the context that scanning returns for the directories that contain all matches.
+        If literal is set, no path is a pattern.
         """
         self._scanning = scanning
         self._fs, self._given, self._listed = fs, paths, {} if listed is None else listed
         self._single = isinstance(paths, (str, os.PathLike))
         self._paths = [fs._strip_protocol(path) for path in ([paths] if self._single else paths)]
-        self._removes = removes
+        self._removes, self._literal = removes, literal
         self._expanded: list[str] | None = None
         self._pattern = functools.cache(self._find_pattern)     # each answer may take a scan
 
     def _find_pattern(self, path: str) -> str | None:
         """Returns the pattern that a path stands for, or None if it is literal."""
-        if not ("*" in path if self._removes else glob.has_magic(path)) or self._fs.exists(path):
+        has_magic = "*" in path if self._removes else glob.has_magic(path)
+        if self._literal or not has_magic or self._fs.exists(path):
             return None
         parts = path.split("/")
         # The pattern trial[1]/* selects the files of that directory, if there is one.
@@ -72,9 +75,10 @@ class Selection:
         if self._expanded is None:
             roots = ["/".join(takewhile(lambda part: not glob.has_magic(part), path.split("/"))) for path in self._paths]
             with self._scanning(roots):
-                self._expanded = sorted({found for path in self._paths for found in self._expand(path, recursive, maxdepth)})
-        if not self._expanded:
-            raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), self._given)
+                expanded = sorted({found for path in self._paths for found in self._expand(path, recursive, maxdepth)})
+                if not expanded:
+                    raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), self._given)
+            self._expanded = expanded
         return self._expanded
 
     def _expand(self, path: str, recursive: bool, depth: int | None) -> list[str]:

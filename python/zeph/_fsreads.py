@@ -1,14 +1,31 @@
 """Reads many files or ranges in one call, for the fsspec file system."""
 from __future__ import annotations
 
-from typing import Any, Callable, NamedTuple, Optional, Sequence
+import contextlib
+import operator
+from typing import Any, Callable, Iterator, NamedTuple, Optional, Sequence
 
 from zeph._fsbatch import SMALL, Job, outcomes, result
 from zeph._get import FIRST
 from zeph._tasks import Task
+from zeph.errors import Failed, NoPool
 from zeph.pool import Pool
 
 Locate = Callable[[str], tuple[Pool, str]]  # returns the pool of a path and the name in it
+
+
+@contextlib.contextmanager
+def pool_required() -> Iterator[None]:
+    """Keeps a missing pool from passing for a missing file, which zarr would take for a chunk of zeros."""
+    try:
+        yield
+    except NoPool as error:     # it is a FileNotFoundError
+        raise Failed(*error.args) from error
+
+
+def offset(given: Any) -> Optional[int]:
+    """Converts any kind of integer, such as NumPy's, whose arithmetic could overflow."""
+    return None if given is None else operator.index(given)
 
 
 class Range(NamedTuple):
@@ -26,7 +43,7 @@ def ranges_of(paths: list[str], starts: Any, ends: Any) -> list[Range]:
     starts, ends = (given if isinstance(given, list) else [given] * len(paths) for given in (starts, ends))
     if not len(paths) == len(starts) == len(ends):
         raise ValueError(f"there are {len(paths)} paths, but {len(starts)} starts and {len(ends)} ends")
-    return list(map(Range, paths, starts, ends))
+    return list(map(Range, paths, map(offset, starts), map(offset, ends)))
 
 
 def read_all(locate: Locate, cat_file: Callable[..., bytes], ranges: Sequence[Range],
@@ -36,7 +53,8 @@ def read_all(locate: Locate, cat_file: Callable[..., bytes], ranges: Sequence[Ra
     jobs = (_job(locate, one) if len(ranges) > 1 else None for one in ranges)
     for one, outcome in zip(ranges, outcomes(jobs, lambda _: raises, has_effects=False)):
         try:
-            data = result(outcome)
+            with pool_required():
+                data = result(outcome)
             results.append(cat_file(*one) if data is None else data)
         except Exception as error:
             if raises:

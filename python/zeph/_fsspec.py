@@ -2,7 +2,9 @@
 
 - Pools are the top-level directories, but fsspec cannot create or remove them.
 - A directory exists only while it contains objects. Listing one, or looking up a path that is not an object, may scan
-  the whole namespace.
+  the whole namespace. Calls for a single file, such as open, cat_file, get_file and rm without recursive, never scan,
+  so they raise FileNotFoundError for a directory. For a missing pool they raise zeph.Failed, and so does any call
+  for a path in a pool that has been renamed or removed since this file system used it.
 - The path a//b means a/b. Listings omit objects that other clients have stored under names such as /a, a//b and ../a.
 - A file cannot be written below a file, or in the place of a directory. The second check knows the directories that
   this process has written to, and those among the first 10,000 objects at its first write. If it misses one, find on
@@ -13,7 +15,8 @@
   stores nothing, if the local file changes while it is read. get replaces a local file only with a complete download.
 - get replaces a file atomically, unless it is empty, is open in this process, has hard links, or has an owner, ACL or
   directory that rules out a new file. It then copies the download into it, and a crash meanwhile leaves a mix of both.
-- get gives a file no wider permissions than the mode that zeph put or zeph sync has stored. put stores no mode.
+- get gives a file no wider permissions than the mode that is stored with its object. put stores the mode of a
+  private file, as zeph put does.
 - A recursive call lists once, so walk does not show what changes while it runs. Nothing is cached between calls.
 - cat, cat_ranges, get, put, copy, mv and rm handle up to 512 small files at a time, and report to a callback after
   each batch. If one fails, or the callback or Ctrl-C raises an exception, the rest of its batch may have been handled.
@@ -23,10 +26,12 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import hashlib
 import math
 import os
 import shutil
 import threading
+from dataclasses import replace
 from functools import partial, wraps
 from itertools import starmap
 from typing import Any, Callable, Iterable, Iterator, Mapping
@@ -41,11 +46,11 @@ from zeph import _fslist as listing
 from zeph import _fslocal as local
 from zeph import _fspaths as paths
 from zeph import _green, _localfile
-from zeph._closing import is_upload_of_failed_block
+from zeph._closing import block_error, is_failure
 from zeph._fscompress import Compressed
 from zeph._fslist import Entry
 from zeph._fsplaces import Places, Plan
-from zeph._fsreads import Range, ranges_of, read_all
+from zeph._fsreads import offset, pool_required, ranges_of, read_all
 from zeph._put import Conditions
 from zeph._reader import ObjectReader
 from zeph._record import PIECE
@@ -54,11 +59,12 @@ from zeph._tasks import Task, run
 from zeph._wire import Version
 from zeph._writer import ObjectWriter, TextWriter, log_interrupted
 from zeph.cluster import Cluster, connect
-from zeph.errors import Changed, NoAccess, NoPool, NotFound
+from zeph.errors import Changed, Error, Failed, NoAccess, NoPool, NotFound
 from zeph.pool import Info, Pool
 
 # fsspec's options that only tune its caches. This file system caches no listings, and files have their own read-ahead.
-_CACHE_OPTIONS = {"block_size", "cache_options", "cache_type", "listings_expiry_time", "max_paths", "refresh", "size", "use_listings_cache"}
+_CACHE_OPTIONS = {"block_size", "cache_options", "cache_type", "default_cache", "listings_expiry_time", "max_paths", "refresh", "size",
+                  "use_listings_cache"}
 
 
 def _bulk(method: Callable[..., Any]) -> Callable[..., Any]:
@@ -84,9 +90,10 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def __init__(self, cluster: str | None = None, *, name: str | None = None, keyring: str | None = None,
                  timeout: float = DEFAULT_TIMEOUT, namespace: str = "", asynchronous: bool = False, **options: Any) -> None:
-        """Takes the arguments of zeph.connect, and the namespace to use in every pool. It connects on first use."""
-        if asynchronous:
-            raise NotImplementedError("the zeph file system is not asynchronous: wrap it in fsspec's AsyncFileSystemWrapper")
+        """Takes the arguments of zeph.connect, and the namespace to use in every pool. It connects on first use.
+
+        As in fsspec's other blocking file systems, asynchronous has no effect: its callers then check async_impl.
+        """
         _check_options(options)
         super().__init__()
         self._connect = partial(connect, cluster, name=name, keyring=keyring, timeout=timeout)
@@ -98,6 +105,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         # directory. plan has the files that the call writes. While paths are expanded, scans has a Scan by pool name.
         self._call = threading.local()
         self._places = Places()
+        self._used_pools: set[str] = set()
 
     def _cluster(self) -> Cluster:
         key = os.getpid(), _green.patched_by("threading")
@@ -116,10 +124,21 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         pool, _, name = self._strip_protocol(path).partition("/")
         pools = getattr(self._call, "pools", {})    # not kept longer, because pools can be renamed or recreated
         if pool not in pools:
-            pools[pool] = self._cluster().pool(pool).in_namespace(self._namespace)
+            pools[pool] = self._pool(pool, is_needed=bool(name))
         normal = paths.normalize(name, path)
         # Other clients can store a name such as a//b. It is not listed, but its exact path still reaches it.
         return pools[pool], name if normal != name and listing.stat(pools[pool], name) else normal
+
+    def _pool(self, name: str, is_needed: bool) -> Pool:
+        """Looks up a pool. The files of one that has been in use must not seem absent, even to exists or ls."""
+        try:
+            pool = self._cluster().pool(name).in_namespace(self._namespace)
+        except NoPool as error:
+            if is_needed and name in self._used_pools:
+                raise Failed(f"pool '{name}' was renamed or removed while it was in use (to list the pools: zeph pool ls)") from error
+            raise
+        self._used_pools.add(name)
+        return pool
 
     def _resolve(self, path: str) -> str:
         """Returns the one spelling of a path."""
@@ -189,15 +208,17 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def find(self, path: str, maxdepth: int | None = None, withdirs: bool = False, detail: bool = False, **options: Any) -> Any:
         """Scans a pool once, whereas the inherited method would scan it for each directory."""
-        strict = options.get("on_error") == "raise" and options.pop("on_error")
+        on_error = options.pop("on_error", "omit")
         _check_options(options.keys() - {"start", "end"})   # cat passes its range along when it expands a pattern
         if maxdepth is not None and maxdepth < 1:
             raise ValueError("maxdepth must be at least 1")
         try:
             tree = self._tree(self._strip_protocol(path), maxdepth)
-        except FileNotFoundError:
-            if strict:
+        except FileNotFoundError as error:
+            if on_error == "raise":
                 raise
+            if callable(on_error):
+                on_error(error)
             tree = {}
         found = {name: entry for name, entry in sorted(tree.items()) if withdirs or entry["type"] == "file"}
         return found if detail else list(found)
@@ -257,33 +278,63 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def open(self, path: str, mode: str = "rb", block_size: int | None = None, cache_options: Any = None, compression: str | None = None,
              **options: Any) -> Any:
-        """Opens a file that behaves like one from Pool.open. The inherited wrappers have no abort method."""
+        """Opens a file that behaves like one from Pool.open, except that it is also stored if it is left unclosed."""
         if "r" in mode:
             return super().open(path, mode, compression=compression, **options)
+        return self._create(path, mode, compression=compression, stores_unclosed=True, **options)
+
+    def _create(self, path: str, mode: str, *, compression: str | None = None, stores_unclosed: bool = False,
+                conditions: Conditions = Conditions(), **options: Any) -> Any:
+        """Opens a file for writing. The inherited wrappers have no abort method."""
         text = {key: options.pop(key) for key in ("encoding", "errors", "newline") if key in options and "b" not in mode}
         compression = get_compression(self._strip_protocol(path), compression)
         autocommit = options.pop("autocommit", not self._intrans)
-        file = self._open(path, mode.replace("t", "").replace("b", "") + "b", autocommit=autocommit, **options)
-        if not autocommit:
-            self.transaction.files.append(file)
-        if compression:
-            file = Compressed(file, compression)
-        return file if "b" in mode else TextWriter(file, **text)
-
-    def _open(self, path: str, mode: str = "rb", autocommit: bool = True, **options: Any) -> Any:
         _check_options(options)
-        pool, name = self._destination(path) if mode in ("wb", "xb") else self._object(path)
-        file: Any = pool.open(name, mode)
-        if isinstance(file, ObjectReader):
-            file.__class__ = _Reader
-        file.fs, file.path = self, self._strip_protocol(path)
-        if not autocommit and isinstance(file, ObjectWriter):
+        writer = self._writer(path, mode.replace("t", "").replace("b", "") + "b", autocommit, conditions)
+        try:
+            file: Any = Compressed(writer, compression) if compression else writer
+            if "b" not in mode:     # the garbage collector may finish the compressor before a buffer above it
+                file = TextWriter(file, write_through=bool(compression), **text)
+        except BaseException:
+            writer.abort()
+            raise
+        writer._stores_unclosed = stores_unclosed
+        if not autocommit:
+            self.transaction.files.append(writer)
+        return file
+
+    def _writer(self, path: str, mode: str, autocommit: bool, conditions: Conditions) -> ObjectWriter:
+        if mode not in ("wb", "xb"):
+            raise ValueError(f"mode {mode!r}: expected r, w or x, with b for binary data")
+        pool, name = self._destination(path)
+        file = pool._writer_with(name, replace(conditions, if_absent=mode == "xb"))
+        vars(file).update(fs=self, path=self._strip_protocol(path))
+        if not autocommit:
             file._deferred = True
             vars(file).update(commit=file._commit, discard=file.abort)
         return file
 
-    def cat_file(self, path: str, start: int | None = None, end: int | None = None, **options: Any) -> bytes:
+    def _open(self, path: str, mode: str = "rb", autocommit: bool = True, **options: Any) -> Any:
         _check_options(options)
+        if mode != "rb":    # only a file system that is layered over this one asks for that here
+            writer = self._writer(path, mode, autocommit, Conditions())
+            writer._stores_unclosed = True
+            return writer
+        with pool_required():
+            pool, name = self._object(path)
+            file: Any = pool.open(name, "rb")
+        file.__class__ = _Reader
+        file.fs, file.path = self, self._strip_protocol(path)
+        return file
+
+    @pool_required()
+    def cat_file(self, path: str, start: int | None = None, end: int | None = None, compression: str | None = None,
+                 **options: Any) -> bytes:
+        _check_options(options)
+        start, end = offset(start), offset(end)
+        if compression:
+            with self.open(path, "rb", compression=compression) as file:
+                return bytes(file.read()[start:end])
         pool, name = self._object(path)
         if start is None and end is None:
             return pool.get(name)
@@ -293,15 +344,17 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         with pool.open(name, "rb") as file:     # negative offsets need the size and the data of the same version
             start, end, _ = slice(start, end).indices(file.size)
             file.seek(start)
-            return file.read(max(0, end - start))
+            return bytes(file.read(max(0, end - start)))
 
     @_bulk
-    def cat(self, path: Any, recursive: bool = False, on_error: str = "raise", **options: Any) -> Any:
+    @pool_required()
+    def cat(self, path: Any, recursive: bool = False, on_error: str = "raise", maxdepth: int | None = None,
+            assume_literal: bool = False, **options: Any) -> Any:
         _check_options(options.keys() - {"start", "end"})
-        found = self.expand_path(path, recursive)
+        found = self.expand_path(path, recursive, maxdepth, assume_literal)
         if len(found) == 1 and not isinstance(path, list) and found[0] == self._strip_protocol(path):
             return self.cat_file(found[0], **options)
-        ranges = [Range(one, options.get("start"), options.get("end")) for one in found]
+        ranges = ranges_of(found, options.get("start"), options.get("end"))
         results = read_all(self._object, self.cat_file, ranges, on_error == "raise")
         return {one: got for one, got in zip(found, results) if on_error == "return" or isinstance(got, bytes)}
 
@@ -314,12 +367,13 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         return read_all(self._object, self.cat_file, ranges_of(paths, starts, ends), on_error != "return")
 
     def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
-        with self.open(path, _write_mode(mode), **options) as file:
+        with self._create(path, _write_mode(mode), **options) as file:
             file.write(value)
 
-    def cp_file(self, path1: str, path2: str, **options: Any) -> None:
+    @_bulk
+    def cp_file(self, path1: str, path2: str, callback: Any = None, **options: Any) -> None:
         _check_options(options)
-        self._copy_file(path1, path2)
+        self._copy_all([(path1, path2)], False, callback)
 
     def _copy_file(self, source: str, target: str) -> Version | None:
         """Returns the version that the source had before it was copied, or None if it is a directory."""
@@ -337,11 +391,13 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             raise shutil.SameFileError(f"{source} and {target} are the same file")
         return pool, name
 
+    @pool_required()
     def get_file(self, rpath: str, lpath: Any = None, callback: Any = None, outfile: Any = None, **options: Any) -> None:
-        """The inherited method would empty the local file before the download has succeeded."""
+        """The inherited method would empty the local file before the download has succeeded, and scan for a missing one."""
         callback = callback or NoOpCallback()
-        if outfile is not None or not isinstance(lpath, (str, os.PathLike)) or self.isdir(rpath):
-            super().get_file(rpath, lpath, callback=callback, outfile=outfile, **options)
+        if outfile is not None or not isinstance(lpath, (str, os.PathLike)):
+            with self.open(rpath, "rb", **options) as source:
+                _download(source, lpath if outfile is None else outfile, self.blocksize, callback)
             return
         with self.open(rpath, "rb", **options) as source:
             if isinstance(source, ObjectReader):
@@ -349,61 +405,75 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             else:   # a decompressor hides the reader
                 pool, name = self._object(rpath)
                 xattrs = pool.xattrs(name)
-            callback.set_size(getattr(source, "size", None))
             with _localfile.replacing(os.fspath(lpath), _localfile.mode_limit(xattrs)) as file:
-                while data := source.read(self.blocksize):
-                    callback.relative_update(file.write(data))
+                _download(source, file, self.blocksize, callback)
 
     def put_file(self, lpath: Any, rpath: str, callback: Any = None, mode: str = "overwrite", **options: Any) -> None:
         """The inherited method would store a mix of two versions of a file, and check the mode before it writes."""
+        self._put_file(lpath, rpath, 0, callback, mode, **options)
+
+    def _put_file(self, lpath: Any, rpath: str, denied: int, callback: Any = None, mode: str = "overwrite", **options: Any) -> None:
+        """denied has the permission bits that the file's directories deny."""
         if os.path.isdir(lpath):
             self.makedirs(rpath, exist_ok=True)
             return
-        if is_upload_of_failed_block():
+        if is_failure(block_error()):   # simplecache:: and filecache:: upload a file when its block ends
             log_interrupted(rpath)
             return
         callback = callback or NoOpCallback()
-        with open(lpath, "rb") as source, self.open(rpath, _write_mode(mode), **options) as target:
-            callback.set_size((was := os.fstat(source.fileno())).st_size)
-            while data := source.read(self.blocksize):
-                callback.relative_update(target.write(data))
-            _localfile.check_unchanged(source, was)
+        with open(lpath, "rb") as source:
+            was = os.fstat(source.fileno())
+            conditions = Conditions(sum_xattrs=_localfile.stat_if_private(was, denied))
+            with self._create(rpath, _write_mode(mode), conditions=conditions, **options) as target:
+                callback.set_size(was.st_size)
+                while data := source.read(self.blocksize):
+                    callback.relative_update(target.write(data))
+                _localfile.check_unchanged(source, was)
 
     # Several files at once. The inherited methods would take a name such as trial[1] for a pattern.
 
-    def expand_path(self, path: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> list[str]:
+    def expand_path(self, path: Any, recursive: bool = False, maxdepth: int | None = None, assume_literal: bool = False,
+                    **options: Any) -> list[str]:
         _check_options(options.keys() - {"start", "end"})   # cat passes its range along
-        return self._select(path, recursive).expand(recursive, maxdepth)
+        return self._select(path, recursive, assume_literal).expand(recursive, maxdepth)
 
-    def _select(self, path: Any, recursive: bool, removes: bool = False) -> paths.Selection:
+    def _select(self, path: Any, recursive: bool, literal: bool = False, removes: bool = False) -> paths.Selection:
         """Returns a selection. If it is recursive, it scans each pool once, however many directories it has."""
         @contextlib.contextmanager
         def scanning(roots: list[str]) -> Iterator[None]:
             self._call.scans = listing.scans(roots if recursive else [])
             try:
                 yield
+            except FileNotFoundError:
+                for pool in {root.partition("/")[0] for root in roots} - {""}:
+                    self._split(pool)   # raises NoPool if that is why nothing was found
+                raise
             finally:
                 del self._call.scans
-        return paths.Selection(self, path, removes, getattr(self._call, "listed", None), scanning)
+        return paths.Selection(self, path, removes, getattr(self._call, "listed", None), scanning, literal)
 
     @_bulk
     def copy(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, on_error: str | None = None,
-             **options: Any) -> None:
+             callback: Any = None, assume_literal: bool = False, **options: Any) -> None:
         _check_options(options)
-        pairs = self._select(path1, recursive).pair(self, path2, recursive, maxdepth)
-        self._copy_all(pairs, skips_missing=on_error != "raise" and bool(on_error or recursive))
+        pairs = self._select(path1, recursive, assume_literal).pair(self, path2, recursive, maxdepth)
+        self._copy_all(pairs, skips_missing=on_error != "raise" and bool(on_error or recursive), callback=callback)
 
-    def _copy_all(self, pairs: list[tuple[str, str]], skips_missing: bool) -> dict[str, Version | None]:
+    def _look_up_files(self, sources: Iterable[str]) -> None:
+        """Adds the files among some paths to those that a _bulk method has listed."""
+        def look_up(source: str) -> Task[None]:
+            with contextlib.suppress(Error):    # the caller meets it again when it is this file's turn
+                if info := (yield from listing.stat_task(*self._split(source))):
+                    self._call.listed[source] = info
+
+        batch.run((look_up(source) for source in sources if source not in self._call.listed), has_effects=False)
+
+    def _copy_all(self, pairs: list[tuple[str, str]], skips_missing: bool, callback: Any) -> dict[str, Version | None]:
         """Returns the version that each source had before it was copied, or None if it is not a file."""
         listed = self._call.listed
         in_order = not {self._resolve(source) for source, _ in pairs}.isdisjoint(self._resolve(target) for _, target in pairs)
-        unlisted = [] if in_order else [source for source, _ in pairs if source not in listed]
-
-        def look_up(source: str) -> Task[None]:
-            if info := (yield from listing.stat_task(*self._split(source))):
-                listed[source] = info
-
-        batch.run(map(look_up, unlisted), has_effects=False)
+        if not in_order:
+            self._look_up_files(source for source, _ in pairs)
         self._look_up_directories(target for source, target in pairs if listed.get(source))
 
         def is_fatal(error: Exception) -> bool:
@@ -417,6 +487,8 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             return batch.Job(_copy(pool, info, *self._destination(target)), info.size)
 
         copied: dict[str, Version | None] = {}
+        callback = callback or NoOpCallback()
+        callback.set_size(len(pairs))
         for (source, target), outcome in zip(pairs, batch.outcomes(starmap(job, pairs), is_fatal)):
             try:
                 if not self._is_listed_directory(source):
@@ -424,55 +496,73 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
             except NotFound as error:
                 if is_fatal(error):
                     raise
+            callback.relative_update(1)
         return copied
 
     def _is_listed_directory(self, path: str) -> bool:
         return path in self._call.listed and self._call.listed[path] is None
 
     @_bulk
-    def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
-        pairs = self._select(rpath, recursive).pair(LocalFileSystem(), lpath, recursive, maxdepth)
+    @pool_required()
+    def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None,
+            assume_literal: bool = False, **options: Any) -> None:
+        pairs = self._select(rpath, recursive, assume_literal).pair(LocalFileSystem(), lpath, recursive, maxdepth)
         targets = _localfile.Targets(target for _, target in pairs)
+        is_plain = len(pairs) > 1 and not options
+        if is_plain:    # only their sizes can bound the memory of a batch
+            self._look_up_files(source for source, _ in pairs)
 
         def job(source: str) -> batch.Job[local.Fetched] | None:
             info = self._call.listed.get(source)
-            if options or len(pairs) == 1 or self._is_listed_directory(source) or info and info.size > batch.SMALL:
-                return None
-            return local.fetch(self._object, source, info.size if info else None)
+            return local.fetch(self._object, source, info.size) if is_plain and info and info.size <= batch.SMALL else None
 
         def get_file(source: str, target: str, callback: Any = None, **options: Any) -> None:
             targets.claim(target)
-            if self._is_listed_directory(source):
-                os.makedirs(target, exist_ok=True)
-            else:
-                self.get_file(source, target, callback, **options)
+            try:
+                if not self._is_listed_directory(source):
+                    return self.get_file(source, target, callback, **options)
+            except (NotFound, IsADirectoryError):
+                if not self.isdir(source):
+                    raise
+            os.makedirs(target, exist_ok=True)
 
-        fetched = batch.outcomes((job(source) for source, _ in pairs), has_effects=False)
-        batch.transfer(pairs, local.save_all(zip((target for _, target in pairs), fetched), targets), get_file, callback, options)
+        fetched = batch.outcomes_by_batch((job(source) for source, _ in pairs), has_effects=False)
+        batch.transfer(pairs, local.save_all((target for _, target in pairs), fetched, targets), get_file, callback, options)
 
     @_bulk
-    def put(self, lpath: Any, rpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None, **options: Any) -> None:
-        pairs = paths.Selection(LocalFileSystem(), lpath).pair(self, rpath, recursive, maxdepth)
+    def put(self, lpath: Any, rpath: Any, recursive: bool = False, callback: Any = None, maxdepth: int | None = None,
+            assume_literal: bool = False, **options: Any) -> None:
+        selection = paths.Selection(LocalFileSystem(), lpath, literal=assume_literal)
+        pairs = selection.pair(self, rpath, recursive, maxdepth)
         for source, _ in pairs if recursive else []:
             if os.path.isdir(source):   # fsspec takes a directory that it cannot read for an empty one
                 os.scandir(source).close()
-        is_plain = len(pairs) > 1 and options.keys() <= {"mode"} and not self._intrans and not is_upload_of_failed_block()
+        denied = _localfile.denied_below(filter(os.path.isdir, selection.expand(recursive, maxdepth) if recursive and pairs else []))
+        is_plain = len(pairs) > 1 and options.keys() <= {"mode"} and not self._intrans and not is_failure(block_error())
         if_absent = _write_mode(options.get("mode", "overwrite")) == "xb"
         self._look_up_directories(target for _, target in pairs)
 
         def job(source: str, target: str) -> batch.Job[int] | None:
-            data = local.read_small(source) if is_plain else None
-            return None if data is None else local.upload(*self._destination(target), data, if_absent)
+            small = local.read_small(source) if is_plain else None
+            if small is None:
+                return None
+            data, was = small
+            sum_xattrs = _localfile.stat_if_private(was, denied.get(os.path.dirname(source), 0))
+            return local.upload(*self._destination(target), data, Conditions(if_absent, sum_xattrs=sum_xattrs))
 
-        batch.transfer(pairs, batch.outcomes(starmap(job, pairs)), self.put_file, callback, options)
+        def put_file(source: str, target: str, **options: Any) -> None:
+            self._put_file(source, target, denied.get(os.path.dirname(source), 0), **options)
+
+        batch.transfer(pairs, batch.outcomes(starmap(job, pairs)), put_file, callback, options)
 
     @_bulk
-    def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> None:
+    def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, callback: Any = None,
+           assume_literal: bool = False, **options: Any) -> None:
         """Copies and then removes. The inherited method would also remove what it did not copy, and the copies."""
         _check_options(options)
         if self._strip_protocol(path1) == self._strip_protocol(path2):
             return
-        selection = self._select(path1, recursive, removes=True)
+        selection = self._select(path1, recursive, assume_literal, removes=True)
         sources = selection.expand(recursive, maxdepth)
         pairs = selection.pair(self, path2, recursive, maxdepth)
         for source in sorted(set(sources) - {source for source, _ in pairs}):
@@ -486,13 +576,14 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         for source, target in pairs:
             if self._resolve(target) in moving and self.isfile(target):
                 raise shutil.SameFileError(f"{source} would replace {target}, which is among the files to move")
-        copied = self._copy_all(pairs, skips_missing=False)
+        copied = self._copy_all(pairs, skips_missing=False, callback=callback)
         self._remove_all({source: version for source in sources if (version := copied.get(source))})
         for source in sources:
             if not recursive and not copied.get(source) and self.isdir(source):
                 raise _is_directory(source)
 
     @_bulk
+    @pool_required()
     def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
         """Removes objects. A pool is emptied, but not removed."""
         selected, listed = self._select(path, recursive, removes=True).expand(recursive, maxdepth), self._call.listed
@@ -524,12 +615,13 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def _remove_all(self, versions: Mapping[str, Version | None]) -> None:
         """Removes the files that still exist, each only if it has the version given, if any."""
         def remove(path: str, version: Version | None) -> Task[None]:
-            with contextlib.suppress(NotFound, IsADirectoryError):
+            with contextlib.suppress(NotFound, IsADirectoryError), pool_required():
                 pool, name = self._object(path)
                 yield from pool._remove_task(name, version)
 
         batch.run(starmap(remove, versions.items()))
 
+    @pool_required()
     def rm_file(self, path: str) -> None:
         run(self._remove_file(path))
 
@@ -537,10 +629,17 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         pool, name = self._object(path)
         try:
             yield from pool._remove_task(name, None)
-        except NotFound:
-            if self.isdir(path):
-                raise _is_directory(path) from None
+        except NoPool:
             raise
+        except NotFound as error:   # ruling out a directory would take a scan, and zarr removes every empty chunk
+            error.args = (f"{error} (to remove a directory, pass recursive=True)",)
+            raise
+
+    @pool_required()
+    def ukey(self, path: str) -> str:
+        """The caches call this before they read a file, and the inherited method would scan for a missing one."""
+        pool, name = self._object(path)
+        return hashlib.sha256(str(listing.file(self._strip_protocol(path), pool.stat(name))).encode()).hexdigest()
 
     def modified(self, path: str) -> Any:
         pool, name = self._object(path)
@@ -552,6 +651,13 @@ class _Reader(ObjectReader):
 
     fs: ZephFileSystem
     path: str
+
+    def _read(self, size: int | None, **how: bool) -> bytes:
+        try:
+            return super()._read(size, **how)
+        except NoPool:
+            with pool_required():   # entered only on errors, because it would slow down short reads
+                raise
 
     def __reduce_ex__(self, protocol: Any) -> Any:
         return _reopen, (self.fs, self.path, self.info.version, self.tell())
@@ -575,6 +681,13 @@ def _copy(pool: Pool, source: Info, to_pool: Pool, to_name: str) -> Task[Version
     """Returns a version that the source had before it was copied."""
     yield from pool._copy_task(source.name, to_pool, to_name, Conditions(), min(source.size + 1, PIECE))
     return source.version
+
+
+def _download(source: Any, target: Any, block_size: int, callback: Any) -> None:
+    callback.set_size(getattr(source, "size", None))
+    while data := source.read(block_size):
+        target.write(data)
+        callback.relative_update(len(data))
 
 
 def _write_mode(mode: str) -> str:

@@ -29,15 +29,16 @@ class _Replaced(Exception):
     """The object was replaced while it was being read."""
 
 
-def get(records: Records, name: str, file: BinaryIO | None = None, limit: int | None = None) -> Task[tuple[bytes, Record]]:
+def get(records: Records, name: str, file: BinaryIO | None = None, limit: int | None = None,
+        expect: int = 0) -> Task[tuple[bytes, Record]]:
     """Reads a whole object into file, or returns its bytes if there is no file.
 
     If the object is replaced during the read, the read restarts, provided that nothing has been written to the file.
-    Of an object with more than limit bytes, only the record is returned.
+    Of an object with more than limit bytes, only the record is returned. The first request reads at least expect bytes.
     """
     if file is not None and (not hasattr(file, "write") or isinstance(file, io.TextIOBase) or hasattr(file, "writable") and not file.writable()):
         raise TypeError('the file must be open for writing in binary mode: open(path, "wb")')
-    first, retries = FIRST, Retries(records.timeout)
+    first, retries = max(FIRST, expect), Retries(records.timeout)
     while True:
         record, results = yield from records.find_task(name, Step(Op.READ, length=first, verifies=first > FIRST))
         if limit is not None and record.size > limit:

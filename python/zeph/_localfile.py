@@ -10,9 +10,11 @@ import stat
 import sys
 import tempfile
 from contextlib import contextmanager, suppress
-from typing import BinaryIO, Iterable, Iterator, Mapping, cast
+from typing import BinaryIO, Callable, Iterable, Iterator, Mapping, cast
 
 from zeph.errors import Changed
+
+_STAT = "file.stat"     # the attribute; see Go's internal/disk/filestat
 
 
 def mode_limit(xattrs: Mapping[str, bytes]) -> int:
@@ -20,9 +22,31 @@ def mode_limit(xattrs: Mapping[str, bytes]) -> int:
 
     The owner keeps all bits, so that a later download can write the file. Whoever may read it may also execute it.
     """
-    stored = re.match(rb"(0[0-7]{3})( |\Z)", xattrs.get("file.stat", b""))
+    stored = re.match(rb"(0[0-7]{3})( |\Z)", xattrs.get(_STAT, b""))
     mode = int(stored[1], 8) if stored else 0o777
     return 0o700 | mode | (mode & 0o044) >> 2
+
+
+def stat_if_private(info: os.stat_result, denied: int) -> Callable[[str], dict[str, bytes]] | None:
+    """Returns Conditions.sum_xattrs for a file. Like zeph put, it records the mode only if some users cannot read it."""
+    mode = info.st_mode & 0o777 & ~denied
+    if not stat.S_ISREG(info.st_mode) or mode & 0o044 == 0o044:
+        return None
+    seconds, nanoseconds = divmod(info.st_mtime_ns, 10**9)
+    return lambda total: {_STAT: f"{mode:04o} {seconds}.{nanoseconds:09d} {total}".encode()}
+
+
+def denied_below(directories: Iterable[str]) -> dict[str, int]:
+    """Returns the permission bits that each directory of an uploaded tree, or one above it in the tree, denies.
+
+    Those are all bits of the group or of other users, unless they may both enter and list it.
+    """
+    denied: dict[str, int] = {}
+    for path in sorted(directories):
+        mode = os.stat(path).st_mode
+        own = (0 if mode & 0o050 == 0o050 else 0o070) | (0 if mode & 0o005 == 0o005 else 0o007)
+        denied[path] = own | denied.get(os.path.dirname(path), 0)
+    return denied
 
 
 @contextmanager

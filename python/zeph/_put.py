@@ -5,7 +5,7 @@ import logging
 import secrets
 from concurrent.futures import FIRST_COMPLETED, Future, wait
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timezone
 from itertools import chain, islice
 from typing import BinaryIO, Callable, Iterator, Union, cast
@@ -43,6 +43,7 @@ class Conditions:
     if_version: Version | None = None
     xattrs: dict[str, bytes] = field(default_factory=dict)  # attributes to set in the same step
     more: tuple[Step, ...] = ()                             # further steps that change attributes or the omap
+    sum_xattrs: Callable[[str], dict[str, bytes]] | None = None     # returns more attributes, given the data's checksum
 
     @property
     def unconditional(self) -> bool:
@@ -86,9 +87,10 @@ class Conditions:
             return [record.unchanged()]
         return record.same_layout(retries.may_count)
 
-    def extra_steps(self) -> list[Step]:
-        """Returns the steps to execute along with the replacement of the data."""
-        return [*(steps.set_xattr(name, value) for name, value in self.xattrs.items()), *self.more]
+    def extra_steps(self, total: str) -> list[Step]:
+        """Returns the steps to execute along with the replacement of the data, whose checksum is total."""
+        xattrs = {**self.xattrs, **self.sum_xattrs(total)} if self.sum_xattrs else self.xattrs
+        return [*(steps.set_xattr(name, value) for name, value in xattrs.items()), *self.more]
 
     def overtaken(self, before: Record | None, now: Record) -> bool:
         """Reports whether another large put has switched the manifest since the object was last read.
@@ -163,7 +165,7 @@ def put_plain(records: Records, name: str, data: memoryview, conditions: Conditi
 
 def _put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Task[Stored]:
     total = checksum(data)
-    content = [steps.with_data(Op.WRITE_FULL, data), steps.set_xattr(SUM, total.encode()), *conditions.extra_steps()]
+    content = [steps.with_data(Op.WRITE_FULL, data), steps.set_xattr(SUM, total.encode()), *conditions.extra_steps(total)]
     mark = steps.set_xattr(KIND, PLAIN)
     over_plain, create = [steps.is_xattr(KIND, PLAIN), *content], [Step(Op.ABSENT), *content, mark]
 
@@ -212,8 +214,10 @@ class StripedPut:
     there.
     """
 
-    def __init__(self, records: Records, name: str, conditions: Conditions) -> None:
+    def __init__(self, records: Records, name: str, conditions: Conditions, base: Version | None = None) -> None:
+        """base is the version that the caller has seen, or None if it has seen no object; see require_unchanged."""
         self._records, self._name, self._conditions = records, name, conditions
+        self._base, self._follows_base = base, False    # whether the note was the first write after that version
         self._generation = secrets.token_hex(16)
         self._note = NOTE + self._generation
         self._began = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ").encode()
@@ -240,6 +244,13 @@ class StripedPut:
                 for piece in done:
                     piece.result()
 
+    def require_unchanged(self) -> None:
+        """Adds the condition that the object is still as the caller has seen it. Call it between add and run."""
+        if self._base is not None and not self._follows_base:
+            raise Mismatch(f"the object's version is no longer {self._base}")
+        self._conditions = replace(self._conditions, if_absent=self._base is None, if_version=self._base)
+        self._blind = False
+
     def run(self, parts: Iterator[memoryview]) -> Stored:
         """Stores the remaining chunks and completes the put. It cleans up if it fails."""
         try:
@@ -258,6 +269,14 @@ class StripedPut:
 
     def _add_note(self) -> None:
         note = steps.set_xattr(self._note, self._began)
+        if self._base is not None:  # the caller has checked the conditions at that version
+            try:
+                self._noted = self._records.write(self._name, steps.is_version(self._base), note)
+                self._follows_base, self._blind = True, self._conditions.unconditional
+                return
+            except Error as error:
+                if not needs_record(error):
+                    raise
         if self._conditions.unconditional:
             try:
                 self._noted = self._records.write(self._name, steps.with_data(Op.INIT_XATTR, VOID, KIND), note)
@@ -321,7 +340,7 @@ class StripedPut:
             return self._records.write(
                 self._name, *guard, Step(Op.REMOVE_XATTR, name=self._note), steps.with_data(Op.WRITE_FULL, b""),
                 steps.set_xattr(KIND, STRIPED), steps.set_xattr(MANIFEST, manifest.encode()), steps.set_xattr(SUM, b""),
-                *self._conditions.extra_steps())
+                *self._conditions.extra_steps(manifest.sum))
         except Unknown as error:
             return self._resolve(error)
         except Error as error:

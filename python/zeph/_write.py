@@ -1,6 +1,9 @@
 """Executes several steps on one object atomically."""
 from __future__ import annotations
 
+import dataclasses
+import operator
+
 from zeph import _steps as steps
 from zeph._connection import Step
 from zeph._record import KIND, OWN, PLAIN, STRIPED, SUM, Record, Records
@@ -28,7 +31,7 @@ class Write:
             raise TypeError(f"{step}: a name must be a string, not {type(step.name).__name__}")
         if step.offset < 0 or step.length < 0:
             raise ValueError(f"{step}: offset {step.offset}, length {step.length}: they must not be negative")
-        self._steps.append(step)
+        self._steps.append(dataclasses.replace(step, offset=operator.index(step.offset), length=operator.index(step.length)))
         return self
 
     def is_version(self, version: Version) -> Write:

@@ -2,68 +2,41 @@
 from __future__ import annotations
 
 import contextlib
+import gc
 import io
 import logging
+import os
 import sys
 import threading
+import weakref
+from functools import partial
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Callable, cast
 
+from zeph import _finalizers as finalizers
 from zeph import _steps as steps
-from zeph._closing import Cause, Opening
-from zeph._put import Conditions, Stored, StripedPut, put_plain
+from zeph._closing import block_error, is_failure
+from zeph._put import Stored
 from zeph._reader import Context
-from zeph._record import PIECE, Records
-from zeph._tasks import run
-from zeph.errors import Damaged, Failed, NoAccess
+from zeph._upload import Upload
+from zeph.errors import Error, Exists, Failed, Mismatch, NoPool, NotFound
 
 if TYPE_CHECKING:
     from zeph.pool import Info
 
+_NEVER_CLOSED = "its file was never closed"
 
-class Upload:
-    """A put whose data arrives in parts of any size."""
-
-    def __init__(self, records: Records, name: str, conditions: Conditions) -> None:
-        """Checks the pool and the conditions, so that the caller does not produce its data in vain."""
-        try:
-            conditions.check(records.look(name)[0])
-        except Damaged:
-            pass    # commit decides whether a corrupt record may be replaced
-        except NoAccess:
-            if not conditions.unconditional:
-                raise
-        self._records, self.name, self._conditions = records, name, conditions
-        self._buffer = bytearray()      # at most one chunk; a full one waits, because it may be the whole object
-        self.striped: StripedPut | None = None
-
-    def write(self, data: memoryview) -> None:
-        while data:
-            if len(self._buffer) == PIECE:
-                self.striped = self.striped or StripedPut(self._records, self.name, self._conditions)
-                self.striped.add(self._take())
-            room = PIECE - len(self._buffer)
-            self._buffer += data[:room]
-            data = data[room:]
-
-    def commit(self) -> Stored:
-        if self.striped:
-            return self.striped.run(iter([self._take()]))
-        return run(put_plain(self._records, self.name, self._take(), self._conditions))
-
-    def abort(self) -> None:
-        self._take()
-        striped, self.striped = self.striped, None
-        if striped:
-            striped.abandon()
-
-    def _take(self) -> memoryview:
-        chunk, self._buffer = self._buffer, bytearray()
-        return memoryview(chunk)
+_writers: weakref.WeakSet[ObjectWriter] = weakref.WeakSet()
+# The last writer of each object, by the id of its connection, its pool, its namespace and its name.
+_newest: weakref.WeakValueDictionary[tuple[int, int, str, str], ObjectWriter] = weakref.WeakValueDictionary()
 
 
 def log_interrupted(name: str) -> None:
     logging.getLogger("zeph").warning("zeph: %r was not stored, because an exception interrupted it", name)
+
+
+def _log_lost(name: str, cause: str) -> None:
+    logging.getLogger("zeph").error("zeph: %r was not stored, because %s", name, cause)
 
 
 class ObjectWriter(io.BufferedIOBase):
@@ -75,13 +48,26 @@ class ObjectWriter(io.BufferedIOBase):
         self.name = upload.name
         self.info: Info | None = None   #: describes the object after a successful close
         self._describe, self._context = describe, context
-        self._opening = Opening()
+        self._process, self._patience = os.getpid(), upload.records.timeout
         self._lock = threading.RLock()  # guards the fields below
         self._upload: Upload | None = upload    # None after it was committed or aborted
         self._position = 0
+        self._flushed_at: int | None = None     # the position of the last flush
         self._failure: str | None = None        # the error of a failed write
         self._ignore_close = False      # the next close comes from a wrapper's finalizer
         self._deferred = False          # close does not commit, because an fsspec transaction will
+        self._stores_unclosed = False   # it follows fsspec's convention
+        self._is_superseded = False     # the object has been opened for writing again
+        self._is_reported = False       # the program has exited without storing it
+
+        key = id(upload.records.connection), upload.records.pool, upload.records.namespace, upload.name
+        earlier, _newest[key] = _newest.get(key), self
+        # It may be a failed attempt. It stays alive, because even its cleanup would count as a change of the object.
+        self._earlier = earlier if earlier is not None and not earlier.closed else None
+        if self._earlier:
+            self._earlier._is_superseded = True
+        _writers.add(self)
+        finalizers.at_exit(_settle_all)
 
     def __repr__(self) -> str:
         return f"<zeph.ObjectWriter name={self.name!r}>"
@@ -98,6 +84,7 @@ class ObjectWriter(io.BufferedIOBase):
         with self._lock:
             if self.closed:
                 raise ValueError("I/O operation on closed file")
+            ending = sys.exc_info()[1]
             try:
                 self._check_intact()
                 cast(Upload, self._upload).write(view)
@@ -105,11 +92,15 @@ class ObjectWriter(io.BufferedIOBase):
                 self._failure = self._failure or str(error) or type(error).__name__
                 self._discard()
                 # A wrapper flushes before it closes, and an error from that would hide the one that ended its block.
-                if not isinstance(error, Exception) or self._opening.cause_of_close() is not Cause.FAILURE:
+                if not (isinstance(error, Exception) and is_failure(ending) and block_error()):
                     with self._context():   # entered only on errors, because it would slow down short writes
                         raise
             self._position += len(view)
         return len(view)
+
+    def flush(self) -> None:
+        super().flush()
+        self._flushed_at = self._position
 
     def close(self) -> None:
         """Commits the object. It raises the same errors as Pool.put, and the file is closed either way.
@@ -117,35 +108,60 @@ class ObjectWriter(io.BufferedIOBase):
         If close is called because a with block has failed, such as a wrapper's, it acts like abort.
         """
         with self._lock:
+            is_ignored, self._ignore_close = self._ignore_close, False
+            if self.closed or is_ignored:
+                return
+            error = block_error()
+            if is_failure(error):
+                log_interrupted(self.name)
+            self._end(error)
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
+        self._end(error)
+
+    def _end(self, error: BaseException | None) -> None:
+        """Closes the file. error is the exception that has ended its block, if any."""
+        with self._lock:
             if self.closed:
                 return
-            cause = Cause.FINALIZER if self._ignore_close else self._opening.cause_of_close()
-            self._ignore_close = False
-            if cause is Cause.REQUEST:
-                self._finish()
-            elif cause is Cause.FAILURE:
+            if is_failure(error):
                 self.abort()
-                log_interrupted(self.name)
-            elif cause is Cause.UNKNOWN:
-                self.abort()
-                with self._context():
-                    raise Failed("nothing was stored, because the file was closed during an exception, and on this "
-                                 "version of Python, zeph cannot tell whether it is complete; upgrade zeph, or close "
-                                 "the file after the handler")
-
-    def _finish(self) -> None:
-        with self._lock:
-            if not self.closed:
+            elif self._deferred:
                 super().close()
-                if not self._deferred:
-                    self._commit()
+            elif isinstance(error, GeneratorExit) or finalizers.is_in_finalizer() or finalizers.interrupts_client():
+                self._commit_late()
+            else:
+                super().close()
+                self._commit()
 
     def _commit(self) -> None:
         with self._lock, self._context():
             self._check_intact()
             upload, self._upload = self._upload, None
-            if upload:
-                self.info = self._describe(upload.commit())
+            try:
+                if upload:
+                    self.info = self._describe(upload.commit())
+            finally:
+                self._earlier = None
+
+    def _commit_late(self) -> None:
+        """Closes the file for a finalizer. That may run long after a retry has stored the object, and cannot fail."""
+        super().close()
+        is_ours = self._process == os.getpid()
+        if not self._upload or self._is_superseded or not is_ours or sys.is_finalizing():
+            return  # __del__ reports it
+        upload, self._upload = self._upload, None
+        finalizers.run_apart(partial(self._commit_unchanged, upload), self._patience)
+
+    def _commit_unchanged(self, upload: Upload) -> None:
+        try:
+            self.info = self._describe(upload.commit(if_unchanged=True))
+        except Error as error:
+            has_changed = isinstance(error, (Exists, Mismatch, NotFound)) and not isinstance(error, NoPool)
+            if has_changed:
+                _log_lost(self.name, "the object changed before its file was garbage-collected")
+            else:
+                logging.getLogger("zeph").error("zeph: storing the garbage-collected file %r failed: %s", self.name, error)
 
     def abort(self) -> None:
         """Closes the file and leaves the object unchanged. It does nothing after close."""
@@ -155,31 +171,66 @@ class ObjectWriter(io.BufferedIOBase):
 
     def _discard(self) -> None:
         upload, self._upload = self._upload, None
-        if upload:
+        if upload and upload.striped and (finalizers.is_in_finalizer() or finalizers.interrupts_client()):
+            if not sys.is_finalizing():     # otherwise the chunks stay until `zeph gc`
+                finalizers.run_apart(upload.abort, self._patience)
+        elif upload:
             upload.abort()
 
     def _check_intact(self) -> None:
         if self._failure:
             raise Failed(f"nothing was stored, because an earlier write failed: {self._failure}")
 
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        (self.abort if kind else self._finish)()
-
     def _dealloc_warn(self, wrapper: object) -> None:
-        """Keeps a garbage-collected TextIOWrapper or BufferedWriter from committing. They call this before close."""
+        """Leaves the file open if a TextIOWrapper or BufferedWriter is garbage-collected. They call this before close."""
         self._ignore_close = True
 
     def __del__(self) -> None:
-        """Discards the data. The inherited finalizer would call close, and so commit what may be incomplete."""
-        upload, self._upload = self._upload, None
-        if upload is None:
+        """The inherited finalizer would call close, and so commit what may be incomplete."""
+        if not self._upload or self._is_reported or self._process != os.getpid():
             return
-        super().close()
-        logging.getLogger("zeph").warning("zeph: %r was not stored, because its file was never closed", self.name)
-        if upload.striped and not sys.is_finalizing():
-            # A finalizer may run on the thread that serves the network, so it must not wait for requests.
-            with contextlib.suppress(RuntimeError):     # no thread can be started, so the chunks stay until `zeph gc`
-                threading.Thread(target=upload.abort, name="zeph-abort", daemon=True).start()
+        if self in _writers:
+            self._settle()
+        else:   # only the collector of cycles clears weak references first, and wrappers in the cycle have yet to flush
+            finalizers.after_collection(self._settle)
+
+    def _settle(self) -> None:
+        """Stores or discards a file that nothing refers to."""
+        if self._stores_unclosed and not self._deferred and not self.closed:
+            self._commit_late()
+        if self._upload:
+            _log_lost(self.name, f"{_NEVER_CLOSED}, and the object was opened again" if self._is_superseded else _NEVER_CLOSED)
+            self.abort()
+
+    def _settle_at_exit(self, has_failed: bool) -> None:
+        """Stores a file that is still open if it looks complete, like a zip archive after its close."""
+        is_flushed = self._flushed_at == self._position
+        if self._stores_unclosed and not self._deferred and is_flushed and not has_failed:
+            _flush_wrappers(self)
+            with self._lock:
+                self._commit_late()
+        if self._upload:
+            self._is_reported = True
+            _log_lost(self.name, _NEVER_CLOSED)
+
+
+def _flush_wrappers(file: io.IOBase) -> None:
+    """Collects what has been written to the standard wrappers of a file since their last flush."""
+    for wrapper in gc.get_referrers(file):
+        if isinstance(wrapper, (io.BufferedWriter, io.TextIOWrapper)):
+            _flush_wrappers(wrapper)
+            with contextlib.suppress(Error, ValueError):    # the file then has no upload
+                wrapper.flush()
+
+
+def _settle_all(has_failed: bool) -> None:
+    def unsettled() -> list[ObjectWriter]:
+        return [file for file in list(_writers) if file._upload and file._process == os.getpid()]
+
+    if not has_failed and unsettled():
+        gc.collect()    # some may be garbage, whose wrappers finish them
+    for file in unsettled():
+        file._settle_at_exit(has_failed)
 
 
 class TextWriter(io.TextIOWrapper):
@@ -190,11 +241,12 @@ class TextWriter(io.TextIOWrapper):
         cast(ObjectWriter, self.buffer).abort()
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
-        if kind:
+        if is_failure(error):
             self.abort()
         elif not self.closed:
-            with self.buffer:   # unlike close, this tells it that the block has succeeded
+            try:
                 self.flush()
-
-    def __del__(self) -> None:
-        """Leaves the ObjectWriter to its own finalizer. The inherited one would flush, which may send requests."""
+            except BaseException:
+                self.abort()
+                raise
+            self.buffer.__exit__(kind, error, trace)    # unlike close, this tells it how the block has ended

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import io
+import operator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
@@ -15,10 +16,11 @@ from zeph._reader import ObjectReader, open_stream
 from zeph._record import PIECE, PIECES, Record, Records, parse_pairs
 from zeph._snap import Snap
 from zeph._tasks import Task, run
+from zeph._upload import Upload
 from zeph._watch import Watcher, WatchEvent
 from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
-from zeph._writer import ObjectWriter, TextWriter, Upload
+from zeph._writer import ObjectWriter, TextWriter
 from zeph.errors import BadName, Denied, Error, NoPool, NoSnapshot, NotFound, TryAgain
 
 _MAX_NAME = 1024 - 42       # bytes; the names of chunks are 42 bytes longer
@@ -118,10 +120,13 @@ class Pool:
             data, record = run(_get.get(self._records, name))
         return data, _info(name, record)
 
-    def _get_at_most(self, name: str, limit: int) -> Task[tuple[bytes, dict[str, bytes]] | None]:
-        """Like get, but also returns the attributes. Returns None for an object of more than limit bytes."""
+    def _get_at_most(self, name: str, limit: int, expect: int = 0) -> Task[tuple[bytes, dict[str, bytes]] | None]:
+        """Like get, but also returns the attributes. Returns None for an object of more than limit bytes.
+
+        An object of up to expect bytes takes only one request.
+        """
         with self._doing("get", name):
-            data, record = yield from _get.get(self._records, name, limit=limit)
+            data, record = yield from _get.get(self._records, name, limit=limit, expect=expect)
         return (data, record.xattrs) if record.size <= limit else None
 
     def get_to(self, name: str, file: BinaryIO) -> Info:
@@ -142,6 +147,7 @@ class Pool:
 
     def _read_task(self, name: str, offset: int, length: int | None) -> Task[tuple[bytes, Record]]:
         with self._doing("read", name):
+            offset, length = operator.index(offset), None if length is None else operator.index(length)
             if offset < 0 or length is not None and length < 0:
                 raise ValueError(f"offset {offset}, length {length}: they must not be negative")
             return (yield from _get.read(self._records, name, offset, length))
@@ -189,8 +195,8 @@ class Pool:
         reads of data that is not already buffered raise Changed.
 
         A file for writing replaces the object atomically when it is closed, as put does. The object stays unchanged if
-        an exception ends the with block of the file or of a wrapper such as io.TextIOWrapper, if its abort method is
-        called, or if it is left to the garbage collector. A call to close in an except or finally clause stores it.
+        the with block of the file or of a standard wrapper such as io.TextIOWrapper fails, if its abort method is
+        called, or if it is never closed. Any call to close in the program's own code stores it, even after an error.
 
         encoding, errors, newline: as for the built-in open, except that the default encoding is always UTF-8
         if_version, xattrs:        as for put
@@ -221,9 +227,13 @@ class Pool:
         return ObjectReader(stream, _info(name, record), partial(self._doing, "read", name))
 
     def _writer(self, name: str, if_absent: bool, if_version: Version | None = None, xattrs: Mapping[str, bytes] | None = None) -> ObjectWriter:
+        return self._writer_with(name, Conditions(if_absent, False, if_version, dict(xattrs or {})))
+
+    def _writer_with(self, name: str, conditions: Conditions) -> ObjectWriter:
         with self._doing("open", name):
-            xattrs = {check_xattr(key): value for key, value in (xattrs or {}).items()}
-            upload = Upload(self._records, name, Conditions(if_absent, False, if_version, xattrs))
+            for key in conditions.xattrs:
+                check_xattr(key)
+            upload = Upload(self._records, name, conditions)
         return ObjectWriter(upload, partial(_stored, name), partial(self._doing, "write", name))
 
     def stat(self, name: str) -> Info:
