@@ -250,3 +250,8 @@ class TextWriter(io.TextIOWrapper):
                 self.abort()
                 raise
             self.buffer.__exit__(kind, error, trace)    # unlike close, this tells it how the block has ended
+
+    def __del__(self) -> None:
+        """Passes on the buffered text, and leaves the rest to the ObjectWriter's finalizer."""
+        with contextlib.suppress(ValueError):   # it is closed or detached
+            self.flush()
