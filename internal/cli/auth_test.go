@@ -66,13 +66,56 @@ func TestOutKeepsTheRestOfAKeyring(t *testing.T) {
 	}
 }
 
-// TestRotatedKeyIsNotLost checks that a rotated key is printed if the keyring file cannot be written. Otherwise the
-// user would be left without a valid key, since the old one is already revoked.
+// TestRotationNeedsWritableFile checks that a key stays valid if its successor could not be stored.
+func TestRotationNeedsWritableFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, out := range []string{filepath.Join(dir, "none", "keyring"), dir, ""} {
+		var key string
+		var said bytes.Buffer
+		a := &app.App{Stdout: &said, Stderr: &said, Connect: func(context.Context, *app.App) (app.Commander, error) {
+			return rotating{key: &key}, nil
+		}}
+		code := runApp(t.Context(), a, []string{"auth", "rotate", "client.app", "--out", out})
+		if code == cmdline.ExitDone || key != "" || !strings.Contains(said.String(), "is unchanged") {
+			t.Errorf("--out %q: exit code %d, new key %q\n%s", out, code, key, &said)
+		}
+	}
+}
+
+// TestRotatedKeyIsNotLost checks that if a write fails after the rotation, the error says that the key has changed, and
+// that the new key is printed if possible.
 func TestRotatedKeyIsNotLost(t *testing.T) {
-	t.Chdir("testdata")
-	stdout, stderr, code := zeph("auth", "rotate", "client.app", "--out", "/none/app.keyring")
-	if code != cmdline.ExitFailed || !strings.HasPrefix(stdout, "[client.app]\n\tkey = ") || !strings.Contains(stderr, "/none/app.keyring") {
-		t.Errorf("exit code %d, stdout %q, stderr %q", code, stdout, stderr)
+	t.Parallel()
+	const cluster = "fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11\nmons: {a: {control: \"tcp://127.0.0.1:1\"}}\n"
+	old := auth.Entry{Name: "client.app", Key: auth.NewKey(), Cluster: []auth.ClusterPublic{auth.NewClusterKey().Public()}}
+	for _, c := range []struct {
+		flags, advice string
+		stdoutErr     error
+	}{
+		{"--out DIR/keyring", "printed to stdout", nil},
+		{"--name client.app", "printed to stdout", nil},
+		{"--out DIR/keyring", "zeph auth get client.app", io.ErrClosedPipe},
+		{"--out -", "zeph auth get client.app", io.ErrClosedPipe},
+	} {
+		dir := t.TempDir()
+		err := errors.Join(os.WriteFile(filepath.Join(dir, "zeph.yaml"), []byte(cluster), 0o600),
+			os.WriteFile(filepath.Join(dir, "zeph.client.app.keyring"), (&auth.Keyring{Entries: []auth.Entry{old}}).Encode(), 0o600))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var key string
+		var printed, said bytes.Buffer
+		stdout := writerFunc(func(b []byte) (int, error) { printed.Write(b); return len(b), c.stdoutErr })
+		a := &app.App{Stdout: stdout, Stderr: &said, Connect: func(context.Context, *app.App) (app.Commander, error) {
+			return rotating{key: &key}, os.RemoveAll(dir)
+		}}
+		line := strings.ReplaceAll("auth rotate client.app --cluster DIR/zeph.yaml "+c.flags, "DIR", dir)
+		code := runApp(t.Context(), a, strings.Fields(line))
+		if code != cmdline.ExitFailed || !strings.Contains(printed.String(), "key = "+key+"\n") ||
+			!strings.Contains(said.String(), "the key of client.app has changed") || !strings.Contains(said.String(), c.advice) {
+			t.Errorf("%s: exit code %d, stdout %q\n%s", c.flags, code, &printed, &said)
+		}
 	}
 }
 

@@ -3,7 +3,6 @@ package authcmd
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,7 +20,6 @@ import (
 	"zeph/internal/text/shell"
 	"zeph/internal/text/textfile"
 	"zeph/internal/text/units"
-	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -57,7 +55,7 @@ Caps use Ceph's syntax:
 func authGetCommand(a *app.App) *cobra.Command {
 	var out string
 	cmd := entityCommand(a, "get NAME", "Print the keyring of a client or daemon", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
-		return printKeyring(a, cmd, "auth get", app.Arguments{"name": args[0]}, out, nil)
+		return printKeyring(a, cmd, "auth get", app.Arguments{"name": args[0]}, out)
 	})
 	return addOut(cmd, &out)
 }
@@ -103,7 +101,7 @@ func authCreateCommand(a *app.App) *cobra.Command {
 		if keyOnly {
 			return printKey(a, cmd, "auth get-or-create", asked)
 		}
-		return printKeyring(a, cmd, "auth get-or-create", asked, out, nil)
+		return printKeyring(a, cmd, "auth get-or-create", asked, out)
 	})
 	cmd.Long = cmd.Short + ".\n" + capsHelp
 	cmd.Example = "  zeph auth get-or-create client.app mon 'allow r' osd 'allow rw pool=app' --out app.keyring"
@@ -275,43 +273,33 @@ func noKeyOf(e *status.AuthEntity) error {
 	return fmt.Errorf("%s has no key: users and services log in as it", render.Plain(e.Entity))
 }
 
-// printKeyring sends a command that returns an entity and writes its keyring to a file, or to stdout for "-". If store
-// is not nil, it is called as soon as the command has succeeded.
-func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Arguments, out string, store func() error) error {
+// printKeyring sends a command that returns an entity, and writes that entity's keyring.
+func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Arguments, out string) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		e, err := app.Ask[status.AuthEntity](ctx, c, name, args)
-		if name == "auth rotate" && errors.Is(err, client.ErrUnknown) { // this process may hold the only valid key
-			private.Output(a.Stdout)
-			fmt.Fprintf(a.Stdout, "[%s]\n\tkey = %s\n", args["name"], args["key"])
-			return cmdline.WithAdvice(err, "if the old key is no longer accepted, replace it in its keyring with the printed key")
-		}
 		if err != nil {
 			return err
-		}
-		var storeErr error // does not keep the key from being printed
-		if store != nil {
-			storeErr = store()
 		}
 		warnOfDeadCaps(a, e)
-		entry, err := entryOf(e)
-		if err != nil {
-			return err
-		}
-		text := (&auth.Keyring{Entries: []auth.Entry{*entry}}).Encode()
-		if out == "-" {
-			private.Output(a.Stdout)
-			return errors.Join(a.Print(keyringResult{e, text}), storeErr)
-		}
-		if err := saveKeyring(a, out, entry); err != nil {
-			if name == "auth rotate" { // do not lose the new key: the user may need it for the next command
-				private.Output(a.Stdout)
-				a.Stdout.Write(text)
-			}
-			return err
-		}
-		fmt.Fprintf(a.Stderr, "wrote the keyring of %s to %s\n", render.Plain(e.Entity), out)
-		return nil
+		return writeKeyring(a, e, out)
 	})
+}
+
+// writeKeyring writes an entity's keyring to a file, or to stdout for "-".
+func writeKeyring(a *app.App, e *status.AuthEntity, out string) error {
+	entry, err := entryOf(e)
+	if err != nil {
+		return err
+	}
+	if out == "-" {
+		private.Output(a.Stdout)
+		return a.Print(keyringResult{e, (&auth.Keyring{Entries: []auth.Entry{*entry}}).Encode()})
+	}
+	if err := saveKeyring(a, out, entry); err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Stderr, "wrote the keyring of %s to %s\n", render.Plain(e.Entity), out)
+	return nil
 }
 
 // keyringResult is an entity with its key. Its text form is a keyring file.

@@ -3,6 +3,7 @@ package authcmd
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -13,40 +14,79 @@ import (
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/cli/localfile"
 	"zeph/internal/cli/render"
+	"zeph/internal/disk/private"
 	"zeph/internal/net/auth"
 	"zeph/internal/text/advice"
+	"zeph/internal/text/shell"
 	"zeph/pkg/client"
+	"zeph/pkg/status"
 )
 
 func authRotateCommand(a *app.App) *cobra.Command {
 	var out string
 	cmd := entityCommand(a, "rotate NAME", "Give a client a new key and print its keyring; the old key stops working immediately", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
-		name, key := args[0], auth.NewKey()
+		name := args[0]
 		var own *ownKey
 		if !cmd.Flags().Changed("out") {
 			own = findOwnKey(a, name)
 		}
-		if own == nil {
-			return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": name, "key": key.Text()}, out, nil)
-		}
-		if err := own.checkReplaceable(); err != nil {
-			err = fmt.Errorf("auth rotate: refused: this command may be using the key of %s, and could not store the new one: %w", name, err)
-			return cmdline.WithAdvice(err, "to write it to another file, add --out FILE; to print it, add --out -")
-		}
-		return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": name, "key": key.Text()}, out, func() error {
-			if err := own.replace(key); err != nil {
-				return err
+		if own != nil {
+			if err := own.checkReplaceable(); err != nil {
+				err = fmt.Errorf("auth rotate: refused: this command may be using the key of %s, and could not store the new one: %w", name, err)
+				return cmdline.WithAdvice(err, "to write it to another file, add --out FILE; to print it, add --out -")
 			}
-			fmt.Fprintf(a.Stderr, "stored the new key of %s in %s; restart the programs that use the old one%s\n",
-				render.Plain(name), render.OneLine(own.file), own.howToRestart)
-			return nil
-		})
+		} else if out != "-" {
+			if err := localfile.CheckWritable(out); err != nil {
+				err = fmt.Errorf("auth rotate: the key of %s is unchanged, because a new one could not be stored: %w", name, err)
+				return cmdline.WithAdvice(err, "give --out another file; to print the key, use --out -")
+			}
+		}
+		return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error { return rotate(ctx, a, c, name, out, own) })
 	})
 	cmd.Long = cmd.Short + `.
 
 If this command itself uses that key, it also replaces the key in the file that it came from, unless
 you give --out.`
 	return addOut(cmd, &out)
+}
+
+// rotate gives an entity a new key, and writes its keyring to out. If own is not nil, it also replaces that key.
+func rotate(ctx context.Context, a *app.App, c app.Commander, name, out string, own *ownKey) error {
+	key := auth.NewKey()
+	e, err := app.Ask[status.AuthEntity](ctx, c, "auth rotate", app.Arguments{"name": name, "key": key.Text()})
+	if errors.Is(err, client.ErrUnknown) { // this process may hold the only valid key
+		private.Output(a.Stdout)
+		fmt.Fprintf(a.Stdout, "[%s]\n\tkey = %s\n", name, key.Text())
+		return cmdline.WithAdvice(err, "if the old key is no longer accepted, replace it in its keyring with the printed key")
+	}
+	if err != nil {
+		return err
+	}
+	warnOfDeadCaps(a, e)
+	var storeErr error
+	switch {
+	case own != nil:
+		if storeErr = own.replace(key); storeErr == nil {
+			fmt.Fprintf(a.Stderr, "stored the new key of %s in %s; restart the programs that use the old one%s\n",
+				render.Plain(name), render.OneLine(own.file), own.howToRestart)
+		}
+	case out != "-":
+		if storeErr = writeKeyring(a, e, out); storeErr == nil {
+			return nil
+		}
+	}
+	// The causes are not wrapped, because a broken pipe would then end the command without a message.
+	const changed = "auth rotate: the key of %s has changed, and the old one no longer works, but the new one could not be %s: %v"
+	if err := writeKeyring(a, e, "-"); err != nil {
+		return cmdline.WithAdvice(fmt.Errorf(changed, name, "printed", errors.Join(storeErr, err)),
+			"to fetch it: zeph auth get %s; if no administrator's key is left, run that on a monitor's host with "+
+				"--keyring DATA/keyring", shell.Quote(name))
+	}
+	if storeErr != nil {
+		return cmdline.WithAdvice(fmt.Errorf(changed, name, "stored", storeErr),
+			"it was printed to stdout; put it in place of the old key wherever that is used")
+	}
+	return nil
 }
 
 // ownKey is the key with which this command connects.
@@ -116,12 +156,7 @@ func (k *ownKey) checkReplaceable() error {
 	if _, err := k.read(); err != nil {
 		return err
 	}
-	f, err := localfile.CreateWithin(k.file, localfile.OwnerOnly)
-	if err != nil {
-		return localfile.Error(k.file, localfile.Cause(err))
-	}
-	f.Discard()
-	return nil
+	return localfile.CheckWritable(k.file)
 }
 
 // replace changes only the key. The rest of the file, its mode and its owner stay, because others may depend on them.

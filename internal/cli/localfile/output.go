@@ -33,6 +33,36 @@ func WriteSecret(path string, content []byte) error {
 	})
 }
 
+// CheckWritable returns an error if writing a small file would fail now, for callers that are about to do something
+// irreversible. It replaces an existing file with the same content, because only the rename reveals a mount point or
+// another user's file in a sticky directory. It does not check a pipe, whose reader would see the end of its input.
+func CheckWritable(path string) error {
+	at, old, open, err := FollowLinks(path)
+	switch {
+	case err != nil:
+		return Error(path, Cause(err))
+	case old != nil && old.Mode()&fs.ModeNamedPipe != 0:
+		return nil
+	case old != nil && old.Mode().IsRegular() && !open:
+		content, err := os.ReadFile(at)
+		if err != nil {
+			return Error(path, Cause(err))
+		}
+		return Write(path, content)
+	}
+	f, err := createAt(at, old, open, OwnerOnly)
+	if err == nil {
+		defer f.Discard()
+		if f.Replaces() {
+			_, err = f.Write([]byte{0}) // a full disk may still have room for an empty file
+		}
+	}
+	if err != nil {
+		return Error(path, Cause(err))
+	}
+	return nil
+}
+
 // replaceFile writes a file atomically, calling prepare before it writes the content.
 func replaceFile(path string, content []byte, limit fs.FileMode, prepare func(*Output) error) error {
 	f, err := CreateWithin(path, limit)
