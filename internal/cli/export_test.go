@@ -81,7 +81,13 @@ func TestExportWhileObjectsMove(t *testing.T) {
 			t.Errorf("%s: %d objects are missing, %v, exit code %d\n%s", pool, missing, err, code, said)
 		}
 	}
-	s.ok(nil, "pool", "copy", "coded", "demo") // nothing vanishes
+	for _, line := range []string{"pool copy coded demo", "pool export coded -"} { // nothing vanishes
+		var out bytes.Buffer
+		code, said := s.runTo(t.Context(), &out, line)
+		if all := out.String() + said; code != cmdline.ExitDone || !strings.Contains(all, "erasure-coded") || strings.Contains(all, "cp -r") {
+			t.Errorf("%s: exit code %d; the note must give the reason, and not advise cp -r, which skips objects\n%s", line, code, said)
+		}
+	}
 	if out, said, _ := s.run(nil, "pool", "copy", "demo", "coded"); !strings.Contains(out+said, "from a temporary snapshot") {
 		t.Errorf("pool copy has read the current objects: %s%s", out, said)
 	}
@@ -140,21 +146,27 @@ func TestOverwriteWithPrefix(t *testing.T) {
 	}
 	putAll("old ")
 	s.ok(nil, "pool", "export", "demo", file)
+	s.c.Pool("saved")
+	s.ok(nil, "pool", "copy", "demo", "saved")
 	for flags, want := range map[string]string{
 		"--prefix photos/":                  "old new new ",
 		"--prefix photos/ -n a":             "new old new ",
 		"--prefix photos/ --all-namespaces": "old old old ",
+		"--prefix=":                         "old new new ", // as from an unset shell variable
+		"--prefix= --all-namespaces":        "old old old ",
 		"":                                  "old old old ",
 	} {
-		putAll("new ")
-		_, said, code := s.run(nil, append([]string{"pool", "import", file, "demo", "--overwrite"}, strings.Fields(flags)...)...)
-		got := ""
-		for _, namespace := range []string{"", "a", "b"} {
-			got += s.ok(nil, "cat", "demo/photos/cat", "-n", namespace)
-		}
-		isPartial := flags == "--prefix photos/"
-		if got != want || (code != cmdline.ExitDone) != isPartial || strings.Contains(said, "--all-namespaces") != isPartial {
-			t.Errorf("%s: got %q, want %q; exit code %d\n%s", flags, got, want, code, said)
+		for verb, source := range map[string]string{"import": file, "copy": "saved"} {
+			putAll("new ")
+			_, said, code := s.run(nil, append([]string{"pool", verb, source, "demo", "--overwrite"}, strings.Fields(flags)...)...)
+			got := ""
+			for _, namespace := range []string{"", "a", "b"} {
+				got += s.ok(nil, "cat", "demo/photos/cat", "-n", namespace)
+			}
+			isPartial := want == "old new new "
+			if got != want || (code != cmdline.ExitDone) != isPartial || strings.Contains(said, "--all-namespaces") != isPartial {
+				t.Errorf("%s %s: got %q, want %q; exit code %d\n%s", verb, flags, got, want, code, said)
+			}
 		}
 	}
 }

@@ -56,7 +56,7 @@ func archiveCommand(a *app.App, use, short string, args cobra.PositionalArgs, ru
 		if j.everywhere && !j.opt.Overwrite {
 			return cmdline.Usagef(cmd, "--all-namespaces requires --overwrite")
 		}
-		if j.opt.Prefix != "" && j.opt.Namespace == nil && !j.everywhere {
+		if cmd.Flags().Changed("prefix") && j.opt.Namespace == nil && !j.everywhere {
 			j.opt.OverwriteOnly = new("")
 		}
 		return run(cmd, j, args)

@@ -60,6 +60,14 @@ func (j *archiveJob) fromCut(ctx context.Context, p client.Pool, work func(clien
 
 // takeTemporary takes a snapshot. After an error, mayExist says whether it has to be removed.
 func (j *archiveJob) takeTemporary(ctx context.Context, p client.Pool, name string) (_ client.Pool, mayExist bool, err error) {
+	m, err := p.Client().Map(ctx, client.MapOptions{})
+	if err != nil {
+		return p, false, err
+	}
+	// The monitors would say the same, but with advice that is meant for zeph snap create.
+	if pool, ok := m.Pool(p.ID()); ok && pool.Type == osdmap.Erasure {
+		return p, false, errors.New("the pool is erasure-coded")
+	}
 	all, err := p.Snaps(ctx)
 	if err != nil {
 		return p, false, err
