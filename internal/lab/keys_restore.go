@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"zeph/internal/core/caps"
 	"zeph/internal/disk/durable"
@@ -15,8 +17,33 @@ import (
 	"zeph/pkg/wire"
 )
 
-// connect connects to the monitors that Up has started. It first restores the administrator's keyring if that is
-// missing or stale.
+// keyCheckTimeout limits how long Up waits for the monitors of a running lab, which may be paused or partitioned.
+const keyCheckTimeout = 10 * time.Second
+
+var errStaleKeyring = errors.New("missing or stale")
+
+// restoreWhileRunning restores the administrator's keyring of a running lab, if necessary. It fails only if the keyring
+// is known to be unusable.
+func (l *Lab) restoreWhileRunning(ctx context.Context, s *state, opts Options) error {
+	if !slices.ContainsFunc(s.running(), func(d *Daemon) bool { return d.Kind == Mon }) {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, keyCheckTimeout)
+	defer cancel()
+	u := &startup{l: l, opts: opts, s: s}
+	conn, err := u.connect(limited)
+	switch {
+	case err == nil:
+		conn.Close()
+	case errors.Is(err, errStaleKeyring), ctx.Err() != nil:
+		return err
+	default:
+		u.print("%-11s could not be checked: %v", "keyring", err)
+	}
+	return nil
+}
+
+// connect connects to the lab's monitors. It first restores the administrator's keyring if that is missing or stale.
 func (u *startup) connect(ctx context.Context) (commander, error) {
 	cluster, err := u.l.readCluster()
 	if err != nil {
@@ -40,7 +67,7 @@ func (u *startup) connect(ctx context.Context) (commander, error) {
 		err = writeEntry(file, &admin)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("restore %s, which is missing or stale: %w", file, err)
+		return nil, fmt.Errorf("restore %s, which is %w: %w", file, errStaleKeyring, err)
 	}
 	u.print("%-11s %s had no valid key, and has been restored", "keyring", file)
 	return u.opts.dial()(ctx, u.l)

@@ -18,8 +18,8 @@ import (
 
 // Up starts a cluster in a directory and waits until it is healthy. If the directory holds a stopped lab, Up restarts
 // it and ignores all options except Dir, Bin, Page, PageAt, Unlisted, Foreground, Progress, Timeout and those for S3.
-// If an earlier Up was interrupted, it creates whatever is missing. If the lab is running, Up only starts a web
-// UI or gateway that is down; unless that fails, the error is a *RunningError.
+// If an earlier Up was interrupted, it creates whatever is missing. If the lab is running, Up only restores the
+// administrator's keyring and starts a web UI or gateway that is down; unless that fails, the error is a *RunningError.
 //
 // Without Options.Timeout, Up waits for as long as the startup makes progress, and reports it to Progress.
 //
@@ -130,6 +130,11 @@ func (u *startup) prepare(ctx context.Context) error {
 		if alive := s.running(); len(alive) > 0 {
 			advice := s.adviseToStart()
 			isComplete := s.Complete && advice == ""
+			if s.Complete && !u.opts.Foreground {
+				if err := u.l.restoreWhileRunning(ctx, s, u.opts); err != nil {
+					return fmt.Errorf("%w%s", err, advice)
+				}
+			}
 			if isComplete && !u.opts.Foreground {
 				if err := u.l.reviveBeside(ctx, s, u.opts); err != nil {
 					return err

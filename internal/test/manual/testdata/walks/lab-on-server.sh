@@ -19,6 +19,7 @@ zeph lab ls
 zeph lab down
 says "stopped lab in $PWD/lab" zeph rm -r demo/docs --yes
 says "stopped lab in $PWD/lab" zeph rados -p demo rm docs/thesis
+says "stopped lab in $PWD/lab" zeph pool create more
 mkdir empty
 says "stopped lab in $PWD/lab" zeph sync empty demo --delete
 zeph sync demo copy
@@ -35,11 +36,18 @@ zeph auth rotate client.admin --out elsewhere
 eval "$(zeph status 2>&1 | sed -n 's/.*to restore it: //p')"
 zeph status
 for loss in 'zeph auth rotate client.admin --out elsewhere' "rm $keyring" "echo '[' >$keyring" 'zeph auth rm client.admin --yes --force'; do
-	eval "$loss"
-	zeph lab down
-	says 'has been restored' zeph lab up
-	test "$(zeph ls demo) $(stat -c %a $keyring)" = 'docs/scratch 600'
+	for next in 'zeph lab down' 'echo the lab keeps running'; do
+		eval "$loss"
+		$next
+		says 'has been restored' zeph lab up
+		test "$(zeph ls demo) $(stat -c %a $keyring)" = 'docs/scratch 600'
+	done
 done
+mount --bind $keyring $keyring # it can be written, but not replaced
+says 'could not store the new one' zeph auth rotate client.admin
+says 'is unchanged' zeph auth rotate client.admin --out $keyring
+umount $keyring
+zeph status
 
 zeph lab down --rm
 unset ZEPH_CLUSTER
