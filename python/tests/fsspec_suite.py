@@ -147,6 +147,77 @@ def test_a_file_that_is_open_at_the_exit(fs, program, stored):
         assert not fs.exists("fs/a")
 
 
+def test_a_close_during_the_interpreter_s_shutdown_is_reported(fs):
+    fs.pipe("fs/a", b"old")
+    program = "import fsspec\nclass Owner:\n  def __del__(self): self.file.close()\n" + TEXT + "owner = Owner(); owner.file = file"
+    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=300, check=False)
+    assert done.stderr.count("'a' was not stored") == 1 and "__del__ runs too late" in done.stderr
+    assert fs.cat("fs/a") == b"old"
+
+
+CHILDREN = """
+import multiprocessing, sys, threading, fsspec
+
+def write(name):
+    global file
+    file = fsspec.open(f"zeph://fs/{name}", "wb").open()
+    file.write(b"new")
+    if name != "unflushed":
+        file.flush()
+    if name == "thread":
+        threading.Thread(target=lambda: (threading.main_thread().join(), file.write(b"er"), file.flush())).start()
+    if name == "failed":
+        raise KeyError
+    if name == "exited":
+        sys.exit(0)
+
+if __name__ == "__main__":
+    for name in "flushed", "unflushed", "thread", "failed", "exited":
+        child = multiprocessing.get_context(sys.argv[1]).Process(target=write, args=[name])
+        child.start()
+        child.join()
+"""
+
+
+@pytest.mark.parametrize("method", ["fork", "forkserver", "spawn"])
+def test_a_file_that_is_open_when_a_child_process_ends(fs, tmp_path, method):
+    (tmp_path / "children.py").write_text(CHILDREN)
+    done = subprocess.run([sys.executable, tmp_path / "children.py", method], capture_output=True, text=True, timeout=300, check=True)
+    assert {path: fs.cat(path) for path in fs.ls("fs", detail=False)} == {"fs/flushed": b"new", "fs/thread": b"newer", "fs/exited": b"new"}
+    assert [line.split("'")[1] for line in done.stderr.splitlines() if "was not stored" in line] == ["unflushed", "failed"]
+
+
+def test_each_method_as_the_first_call(fs, tmp_path):
+    """A new connection has no sessions, so the tasks of its first call finish in other threads."""
+    both, local = ["fs/d/a", "fs/d/b"], [str(tmp_path / "a"), str(tmp_path / "b")]
+    calls = [(method, "fs/d/a") for method in ("cat", "cat_file", "checksum", "exists", "head", "info", "isfile", "modified", "open",
+                                               "read_text", "rm", "rm_file", "size", "tail", "touch", "ukey")]
+    calls += [(method, "fs/d") for method in ("du", "find", "isdir", "ls", "mkdir", "walk")]
+    calls += [(method, both) for method in ("cat", "expand_path", "rm", "sizes")]
+    calls += [(method, *pair) for method in ("copy", "mv") for pair in ((both, "fs/e/"), ("fs/d/a", "fs/c"), ("fs/d", "fs/e", True))]
+    calls += [("cp_file", "fs/d/a", "fs/c"), ("cat_ranges", both, 0, 1, None, "raise"), ("glob", "fs/d/*"), ("rm", "fs/d", True),
+              ("get", both, local), ("get", "fs/d", str(tmp_path), True), ("get_file", "fs/d/a", local[0]), ("put", local, both),
+              ("put_file", local[0], "fs/c"), ("pipe", dict.fromkeys(both, b"")), ("pipe_file", "fs/c", b""), ("makedirs", "fs/new"),
+              ("rmdir", "fs/new")]
+
+    def call(target, method, *args):
+        result = getattr(target, method)(*args)
+        return list(result) if method in ("walk", "open") else result
+
+    for method, *args in calls:
+        fs.pipe(dict.fromkeys(both, b"data"))
+        fresh = fsspec.filesystem("zeph", skip_instance_cache=True)
+        with ThreadPoolExecutor(1) as thread:
+            got = thread.submit(call, fresh, method, *args).result()
+        fresh._cluster().close()
+        if method in ("copy", "cp_file", "mv"):
+            copies = sorted(set(fs.find("fs")) - set(both))
+            assert [fs.cat(path) for path in copies] == [b"data"] * (1 if args[1] == "fs/c" else 2), (method, args)
+            fs.rm(copies)
+        elif got is not None:
+            assert got == call(fs, method, *args), (method, args)
+
+
 def test_collection_on_the_network_s_thread(fs, monkeypatch):
     garbage, serve = [fs.open("fs/a", "wb")], Network._serve_link
     garbage[0].write(b"new")

@@ -11,19 +11,22 @@ import atexit
 import collections
 import contextlib
 import gc
+import itertools
 import os
 import sys
 import threading
 from types import FrameType
 from typing import Callable, Iterator
 
+from zeph._closing import is_failure
+
 # All requests pass through these modules, which call no code of the program.
 _CLIENT = {"zeph._connection", "zeph._monitors", "zeph._network"}
 _GRACE = 1.0    # seconds for which a signal handler may hold up the client
 
 
-def _frames() -> Iterator[FrameType]:
-    frame: FrameType | None = sys._getframe(1)
+def _frames(innermost: FrameType | None = None) -> Iterator[FrameType]:
+    frame: FrameType | None = innermost or sys._getframe(1)
     while frame:
         yield frame
         frame = frame.f_back
@@ -95,18 +98,49 @@ class _LastAtExit:
     """Runs after all atexit functions, which may still close files, because atexit then releases their arguments."""
 
     def __init__(self, work: Callable[[bool], None]) -> None:
-        self._work, self._process = work, os.getpid()
+        self._work, self._process, self._has_run = work, os.getpid(), False
+        self._child = _child_frame()
+        if self._child and not _is_spawned(self._child):
+            # A forked child ends with os._exit, and before Python 3.13 it skips the atexit functions.
+            from multiprocessing.util import Finalize
+            Finalize(None, self._run_after_threads, exitpriority=-sys.maxsize)
 
-    def __del__(self) -> None:
-        if self._process != os.getpid():
-            return
+    def _run_after_threads(self) -> None:
+        if threading.main_thread().is_alive():  # multiprocessing is about to do this, but the threads may still write
+            threading._shutdown()   # type: ignore[attr-defined]
+        self._run()
+
+    def _has_failed(self) -> bool:
+        if self._child:     # it catches all exceptions, and sets the variable once it has handled them
+            return bool(self._child.f_locals.get("exitcode", is_failure(sys.exc_info()[1])))
         is_interactive = hasattr(sys, "ps1")
+        return hasattr(sys, "last_value") and not is_interactive
+
+    def _run(self) -> None:
+        if self._process != os.getpid() or self._has_run:
+            return
+        self._has_run = True
         try:
-            self._work(hasattr(sys, "last_value") and not is_interactive)
+            self._work(self._has_failed())
         finally:
             for job in list(_unfinished):
                 if job.process == self._process:
                     job.run()
+
+    def __del__(self) -> None:
+        self._run()
+
+
+def _child_frame() -> FrameType | None:
+    """Returns the frame from which multiprocessing runs this process, if it is one of its children."""
+    # A local variable that held this function's own frame would be a cycle, and keep its callers' variables alive.
+    return next((frame for innermost in sys._current_frames().values() for frame in _frames(innermost)
+                 if (frame.f_globals.get("__name__"), frame.f_code.co_name) == ("multiprocessing.process", "_bootstrap")), None)
+
+
+def _is_spawned(child: FrameType) -> bool:
+    """Reports whether a child is a new interpreter. Only the nearest callers count, because a fork inherits the others."""
+    return any(frame.f_code.co_name == "spawn_main" for frame in itertools.islice(_frames(child), 3))
 
 
 _registered: set[int] = set()   # process ids

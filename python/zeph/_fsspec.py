@@ -103,6 +103,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         self._connecting: dict[tuple[int, str], threading.Lock] = {}
         # During a _bulk method, pools has the pools by name. listed has the Info of each listed path, or None for a
         # directory. plan has the files that the call writes. While paths are expanded, scans has a Scan by pool name.
+        # A task may use these only before its first yield, because it may continue in another thread.
         self._call = threading.local()
         self._places = Places()
         self._used_pools: set[str] = set()
@@ -461,12 +462,14 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def _look_up_files(self, sources: Iterable[str]) -> None:
         """Adds the files among some paths to those that a _bulk method has listed."""
+        listed = self._call.listed
+
         def look_up(source: str) -> Task[None]:
             with contextlib.suppress(Error):    # the caller meets it again when it is this file's turn
                 if info := (yield from listing.stat_task(*self._split(source))):
-                    self._call.listed[source] = info
+                    listed[source] = info
 
-        batch.run((look_up(source) for source in sources if source not in self._call.listed), has_effects=False)
+        batch.run((look_up(source) for source in sources if source not in listed), has_effects=False)
 
     def _copy_all(self, pairs: list[tuple[str, str]], skips_missing: bool, callback: Any) -> dict[str, Version | None]:
         """Returns the version that each source had before it was copied, or None if it is not a file."""

@@ -211,7 +211,7 @@ class ObjectWriter(io.BufferedIOBase):
                 self._commit_late()
         if self._upload:
             self._is_reported = True
-            _log_lost(self.name, _NEVER_CLOSED)
+            _log_lost(self.name, "its file was still open when the program ended (close it earlier; a __del__ runs too late)")
 
 
 def _flush_wrappers(file: io.IOBase) -> None:
