@@ -16,7 +16,8 @@ import (
 
 // sumCache remembers checksums from one sync of a directory to the next, so that unchanged data is not read again. A key
 // is a hash of everything that identifies one version of a file or object. An entry therefore never becomes wrong, only
-// useless, and losing any of them costs only time. It is safe for concurrent use.
+// useless, and losing a checksum costs only time. It also holds the keys of noteDefaultMode, without which an object may
+// become private. It is safe for concurrent use.
 type sumCache struct {
 	file string           // where it is stored; empty if it is not
 	now  func() time.Time // the clock that is compared with change times

@@ -166,8 +166,10 @@ func (s *syncer) setStat(ctx context.Context, object client.Info, stat filestat.
 // download makes a file match its object.
 func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) {
 	if !p.file.exists && !s.result.DryRun { // there is nothing to compare
-		return s.fetch(ctx, p)
+		return s.fetch(ctx, p, true)
 	}
+	var hasDefaultMode bool
+	blocking.Do(func() { hasDefaultMode = s.hasDefaultMode(p) })
 	object, err := s.p.State(ctx, p.object)
 	if err == nil && p.file.exists {
 		err = blocking.Call(func() error { return s.refreshFile(p) })
@@ -185,15 +187,15 @@ func (s *syncer) download(ctx context.Context, p *filePair) (syncAction, error) 
 	case needsNewFile && s.result.DryRun:
 		return fetched, nil
 	case needsNewFile:
-		return s.fetch(ctx, p)
+		return s.fetch(ctx, p, hasDefaultMode || !p.file.exists)
 	case s.result.DryRun:
 		return updated, nil
 	}
-	return blocking.Get(func() (syncAction, error) { return s.updateFile(p, statOfObject(object)) })
+	return blocking.Get(func() (syncAction, error) { return s.updateFile(p, statOfObject(object), hasDefaultMode) })
 }
 
 // updateFile gives a file that has its object's content the object's time and mode.
-func (s *syncer) updateFile(p *filePair, stored filestat.Stat) (syncAction, error) {
+func (s *syncer) updateFile(p *filePair, stored filestat.Stat, hasDefaultMode bool) (syncAction, error) {
 	if err := s.checkListed(p); err != nil {
 		return unchanged, s.fileError(p, err)
 	}
@@ -201,16 +203,22 @@ func (s *syncer) updateFile(p *filePair, stored filestat.Stat) (syncAction, erro
 	if !hasTime {
 		return unchanged, s.fileError(p, err)
 	}
+	if hasDefaultMode {
+		s.noteDefaultMode(p, stored)
+	}
 	return updated, nil
 }
 
-// fetch downloads a pair's object into a new file.
-func (s *syncer) fetch(ctx context.Context, p *filePair) (syncAction, error) {
+// fetch downloads a pair's object into a new file. hasDefaultMode is false if that inherits a mode that the user may
+// have chosen.
+func (s *syncer) fetch(ctx context.Context, p *filePair, hasDefaultMode bool) (syncAction, error) {
+	var stored filestat.Stat
 	f := download{object: p.object, to: s.local(p.path)}
 	f.shielded = func() fs.FileMode { return s.dirs.shielded(p.path) }
 	f.check = func() error { return s.checkListed(p) }
 	f.finish = func(path string, object *client.State) error {
-		stat := statOfObject(object)
+		stored = statOfObject(object)
+		stat := stored
 		stat.HasMode = stat.IsCurrent // otherwise it is enough that the file has been created within the limit
 		_, err := s.applyStat(p, path, stat)
 		return err
@@ -219,6 +227,9 @@ func (s *syncer) fetch(ctx context.Context, p *filePair) (syncAction, error) {
 		blocking.Do(func() { _ = syscall.Rmdir(f.to) }) // it is empty, or else the download fails
 	}
 	info, err := s.dest.fetch(ctx, s.p, f, s.fails.bar)
+	if err == nil && hasDefaultMode {
+		blocking.Do(func() { s.noteDefaultMode(p, stored) })
+	}
 	p.size = info.Size
 	return fetched, err
 }

@@ -47,23 +47,22 @@ func (s *syncer) modeFor(p *filePair, stored filestat.Stat) fs.FileMode {
 	return (statOfFile(p.file).Mode & stored.Limit()) | s.dirs.shielded(p.path)
 }
 
-// statToStore returns what an upload records of a file whose object exists. The stored mode stays if the file has it,
-// apart from further bits that its directories deny, or if the file system has no modes.
+// statToStore returns what an upload records of a file whose object exists. The file's directories do not take
+// away bits that are already stored, and the stored mode stays if the file system has no modes.
 func (s *syncer) statToStore(p *filePair, stored filestat.Stat) filestat.Stat {
 	stat := s.dirs.statOf(p.path, p.file)
 	if !stored.HasMode || stored.Mode == stat.Mode {
 		return stat
 	}
-	own := statOfFile(p.file).Mode
-	denied := own &^ stat.Mode
-	if own == stored.Mode|denied || !s.modes.stores(s.local(p.path), p.file) {
+	stat.Mode |= statOfFile(p.file).Mode & stored.Mode
+	if stat.Mode != stored.Mode && !s.modes.stores(s.local(p.path), p.file) {
 		stat.Mode = stored.Mode
 	}
 	return stat
 }
 
 // isPrivateByDefault reports whether an upload would make an object without a current mode more private, although only
-// the umask and the directories keep users from reading its file.
+// a umask and the directories keep users from reading its file.
 func (s *syncer) isPrivateByDefault(p *filePair, stored filestat.Stat) bool {
 	if stored.IsCurrent {
 		return false
@@ -75,5 +74,36 @@ func (s *syncer) isPrivateByDefault(p *filePair, stored filestat.Stat) bool {
 		return false
 	}
 	readers := 0o044 & stored.Limit() &^ s.umask // of a new download
-	return statOfFile(p.file).Mode&readers == readers
+	return s.hasDefaultMode(p) || statOfFile(p.file).Mode&readers == readers
+}
+
+// noteDefaultMode remembers that only the umask has made a downloaded file more private than its object, because the
+// upload may run under another umask.
+func (s *syncer) noteDefaultMode(p *filePair, stored filestat.Stat) {
+	if stored.IsCurrent {
+		return
+	}
+	if key, mode := s.modeKey(p); 0o044&stored.Limit()&^mode != 0 {
+		s.sums.put(key, 0)
+	}
+}
+
+// hasDefaultMode reports whether noteDefaultMode has seen a pair's file as it is now.
+func (s *syncer) hasDefaultMode(p *filePair) bool {
+	if !statOfFile(p.file).IsPrivate() {
+		return false
+	}
+	key, _ := s.modeKey(p)
+	_, ok := s.sums.get(key)
+	return ok
+}
+
+// modeKey returns a key that a chmod of a pair's file changes, and the file's mode. The key is zero if there is no file.
+func (s *syncer) modeKey(p *filePair) (sumKey, fs.FileMode) {
+	info, _ := lstat(s.local(p.path))
+	if info == nil {
+		return 0, 0
+	}
+	inode, changed := inodeAndChangeTime(info)
+	return hashKey("mode "+p.path, uint64(info.Mode()), uint64(info.ModTime().UnixNano()), uint64(changed.UnixNano()), inode), info.Mode()
 }

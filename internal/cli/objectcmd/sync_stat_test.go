@@ -21,13 +21,14 @@ import (
 	"zeph/zephtest"
 )
 
-// syncUnder runs a sync under a umask. That belongs to the process, so its test must not be parallel.
-func syncUnder(t *testing.T, mask fs.FileMode, p client.Pool, prefix, dir string, upload bool) {
+// syncUnder runs a sync under a umask. That belongs to the process, so its test must not be parallel. cache is the
+// path of the cache file, or empty.
+func syncUnder(t *testing.T, mask fs.FileMode, p client.Pool, prefix, dir, cache string, upload bool) {
 	t.Helper()
 	defer syscall.Umask(syscall.Umask(int(mask)))
 	a := &app.App{Stdout: io.Discard, Stderr: io.Discard}
 	s := &syncer{objects: &objects{a: a}, fails: &failures{a: a}, limit: workLimit{files: 4}, upload: upload, root: dir, p: p}
-	s.remote.name, s.dirs.root, s.umask, s.sums = prefix, dir, mask, loadSums("")
+	s.remote.name, s.dirs.root, s.umask, s.sums = prefix, dir, mask, loadSums(cache)
 	noErrors(t, s.run(t.Context(), nil))
 }
 
@@ -81,8 +82,13 @@ func TestSyncDownAndUpChangesNoObject(t *testing.T) {
 			}
 		}
 		before := describeObjects(t, p, prefix)
-		syncUnder(t, mask, p, prefix, dir, false)
-		syncUnder(t, mask, p, prefix, dir, true)
+		syncUnder(t, mask, p, prefix, dir, "", false)
+		syncUnder(t, mask, p, prefix, dir, "", true)
+		fresh, cache := t.TempDir(), filepath.Join(t.TempDir(), "test.sums")
+		noErrors(t, os.Chmod(fresh, 0o700|others()))
+		for _, upload := range []bool{false, true, false, true} { // with a cache, the umask may differ each time
+			syncUnder(t, others(), p, prefix, fresh, cache, upload)
+		}
 		if after := describeObjects(t, p, prefix); len(before) != files || !maps.Equal(before, after) {
 			t.Errorf("seed %d, umask %03o: the objects were\n%v\nand are\n%v", seed, uint32(mask), before, after)
 		}
@@ -98,6 +104,10 @@ func TestSyncStoresWhatTheUmaskDoesNotExplain(t *testing.T) {
 		content                       string
 	}{
 		{"an edit in a private checkout", 0o644, 0o022, 0o700, 0o644, 0o644, "edited"},
+		{"a get into a private directory", 0o664, 0o022, 0o700, 0o644, 0o644, "data"},
+		{"a get of a script into a private directory", 0o755, 0o022, 0o700, 0o644, 0o644, "data"},
+		{"a chmod in a private directory", 0o644, 0o022, 0o700, 0o640, 0o640, "data"},
+		{"a wider mode in a private directory", 0o640, 0o022, 0o700, 0o666, 0o640, "data"},
 		{"a chmod", 0o644, 0o077, 0o755, 0o600, 0o600, "data"},
 		{"a wider mode", 0o600, 0o022, 0o755, 0o644, 0o644, "data"},
 		{"a chmod without a stored mode", none, 0o022, 0o755, 0o600, 0o600, "data"},
@@ -112,11 +122,40 @@ func TestSyncStoresWhatTheUmaskDoesNotExplain(t *testing.T) {
 		}
 		_, err := p.Put(t.Context(), prefix+"a", strings.NewReader("data"), opt)
 		noErrors(t, err, os.WriteFile(dir+"/a", []byte(c.content), 0o600), os.Chmod(dir+"/a", c.own), os.Chmod(dir, c.dir))
-		syncUnder(t, c.umask, p, prefix, dir, true)
+		syncUnder(t, c.umask, p, prefix, dir, "", true)
 		object, err := p.State(t.Context(), prefix+"a")
 		noErrors(t, err)
 		if got := statOfObject(object).Mode; got != c.want {
 			t.Errorf("%s: the stored mode is %04o, want %04o", c.name, got, c.want)
+		}
+	}
+}
+
+func TestSyncTellsItsOwnModesFromAChmod(t *testing.T) {
+	p := zephtest.Start(t, 1, 1).Pool("demo")
+	dir, cache := t.TempDir(), filepath.Join(t.TempDir(), "test.sums")
+	noErrors(t, os.Chmod(dir, 0o755))
+	want := map[string]fs.FileMode{"untouched": 0, "replaced": 0, "rewritten": 0, "chmod": 0o400, "chmod, replaced": 0o400, "edited": 0o600}
+	put := func(name, content string) {
+		_, err := p.Put(t.Context(), name, strings.NewReader(content), client.PutOptions{})
+		noErrors(t, err)
+	}
+	for name := range want {
+		put(name, "data")
+	}
+	syncUnder(t, 0o077, p, "", dir, cache, false)
+	noErrors(t, os.Chmod(dir+"/chmod", 0o400), os.Chmod(dir+"/chmod, replaced", 0o400))
+	put("replaced", "newer")
+	put("chmod, replaced", "newer")
+	put("rewritten", "data")
+	syncUnder(t, 0o022, p, "", dir, cache, false)
+	noErrors(t, os.WriteFile(dir+"/edited", []byte("mine"), 0))
+	syncUnder(t, 0o022, p, "", dir, cache, true)
+	for name, mode := range want {
+		object, err := p.State(t.Context(), name)
+		noErrors(t, err)
+		if got := statOfObject(object).Mode; got != mode {
+			t.Errorf("%s: the stored mode is %04o, want %04o", name, got, mode)
 		}
 	}
 }
