@@ -214,7 +214,8 @@ func (b *budget) noteFragile(object string, acting []wire.PGMember) {
 }
 
 // noteInherited handles an erasure-coded PG that serves with only k members. Once all of them have a write, they
-// complete it even if it was interrupted, and drop the shards that it has replaced (docs/design/replication.md).
+// complete it even if it was interrupted, and drop the shards that it has replaced (docs/design/replication.md). A
+// member does not count if a fault has filled its disk, and it is still missing the object (protocol 23.10).
 func (b *budget) noteInherited(object string) {
 	id := b.c.pgOf(object)
 	primary := b.c.mapping(id).ActingPrimary
@@ -225,10 +226,17 @@ func (b *budget) noteInherited(object string) {
 		info, err := b.c.osds[m.OSD].Store().Stat(b.c.keyOf(object))
 		return err != nil || wire.PGVersion(info.Version) == b.of(object).covered
 	}
+	isTooFull := func(m wire.PGMember) bool {
+		running := b.c.osdCore(m.OSD)
+		return b.c.osds[m.OSD].wasLimited && running != nil && running.PG(id) != nil && running.PG(id).Lacks(b.c.keyOf(object))
+	}
 	h := b.c.pgHistory(int(primary), id)
-	if h != nil && len(h.Interval.Acting) == b.c.readsNeed(id) && h.HistoryLES >= h.Interval.First &&
-		!slices.ContainsFunc(h.Interval.Acting, isAtCovered) {
-		b.noteFragile(object, h.Interval.Acting)
+	if h == nil || h.HistoryLES < h.Interval.First {
+		return
+	}
+	members := slices.DeleteFunc(slices.Clone(h.Interval.Acting), isTooFull)
+	if len(members) == b.c.readsNeed(id) && !slices.ContainsFunc(members, isAtCovered) {
+		b.noteFragile(object, members)
 	}
 }
 

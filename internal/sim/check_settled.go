@@ -30,6 +30,8 @@ const (
 	quietRounds = 8
 	// patientRounds is the same while an OSD is out and expected back, so that its upmaps pin PGs (protocol 22.8).
 	patientRounds = 30 + quietRounds
+	// throttlePause is added while a PG is copying, because osd_recovery_max_bytes can make it pause after a large batch.
+	throttlePause = time.Minute
 	mostAdvice    = 10 // commands that health may advise before the cluster has to be clean
 )
 
@@ -140,6 +142,10 @@ func (s *settling) awaitRest() bool {
 	if interval == 0 {
 		interval = 10 * time.Second
 	}
+	isCopying := func(id osdmap.PGID) bool {
+		state := c.pgState(id)
+		return scenario.HasWord(state, "backfilling") || scenario.HasWord(state, "recovering")
+	}
 	for end, since := c.w.now+settleLimit, c.w.now; c.w.now < end && !c.w.halted; {
 		epoch, sent := c.state().Epoch(), maps.Clone(s.moved.sent)
 		c.w.Run(c.w.now + time.Second)
@@ -149,6 +155,9 @@ func (s *settling) awaitRest() bool {
 		quiet := quietRounds * interval
 		if slices.ContainsFunc(c.osds, isDead) {
 			quiet = patientRounds*interval + c.cfg.DownOut
+		}
+		if slices.ContainsFunc(c.allPGs(), isCopying) {
+			quiet += throttlePause
 		}
 		if c.w.now-since >= quiet {
 			return true
