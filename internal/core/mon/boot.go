@@ -79,8 +79,8 @@ func (b *boot) plan(l *leader, d *draft) verdict {
 // reject fails the boot. The OSD then exits, so a split brain has to be recorded first.
 func (b *boot) reject(l *leader, d *draft, err *wire.Error) verdict {
 	if len(b.ask.Alone) > 0 {
-		err = err.Code.Errorf("%s. Keep this directory: it may have served %s alone, and hold acknowledged writes that "+
-			"the cluster does not have; see zeph health detail", err.Text, units.CountText(len(b.ask.Alone), "PG"))
+		err = err.Code.Errorf("keep this directory: it may have served %s alone, and hold acknowledged writes that the "+
+			"cluster does not have (see zeph health detail). %s", units.CountText(len(b.ask.Alone), "PG"), err.Text)
 	}
 	if !d.recordSplitBrain(b.ask) {
 		l.refuse(b.asker, err)

@@ -3,7 +3,6 @@ package osd
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"zeph/internal/core"
@@ -132,8 +131,8 @@ func (l *lifecycle) boot() {
 		Location: l.cfg.Location, Weight: l.cfg.Weight, ZeroWeight: l.cfg.ZeroWeight, Class: l.cfg.Class, Size: l.stats.Size,
 		Epoch: l.epoch(), Software: l.cfg.Software, Protocol: l.cfg.Protocol, Host: l.cfg.Host,
 	}
-	if o, _ := l.cur.Map().OSD(l.cfg.ID); o.Store == l.super.Store && !slices.Contains(l.super.GIDs, wire.GID(o.GID)) {
-		ask.Alone = l.servedAlone() // another directory has taken this one's place
+	if l.isSuperseded() {
+		ask.Alone = l.servedAlone()
 	}
 	l.mons.ask(wire.TypeBoot, ask, bootTimeout, func(a core.Answered) {
 		l.booting = false

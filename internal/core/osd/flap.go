@@ -75,7 +75,7 @@ func (l *lifecycle) reportWait(why string) {
 
 // whyWait returns why the OSD has to wait before it boots again, or an empty string if it can boot.
 func (l *lifecycle) whyWait() string {
-	if len(l.falls.at) == 0 {
+	if len(l.falls.at) == 0 || l.isSuperseded() { // its peers would never reply, and the monitors must hear of it
 		return ""
 	}
 	if l.lostAddr != "" {

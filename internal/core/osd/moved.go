@@ -187,6 +187,13 @@ func (l *lifecycle) runs() []wire.GID {
 	return []wire.GID{l.gid}
 }
 
+// isSuperseded reports whether another directory with the same store has taken this one's place in the osdmap. The
+// monitors will then reject the boot (protocol 1.3).
+func (l *lifecycle) isSuperseded() bool {
+	o, _ := l.cur.Map().OSD(l.cfg.ID)
+	return o.Store == l.super.Store && o.GID != 0 && !slices.Contains(l.super.GIDs, wire.GID(o.GID))
+}
+
 // servedAlone returns the PGs in which this store may have acknowledged writes that no other store has.
 func (c *Core) servedAlone() (pgs []wire.PG) {
 	for _, s := range c.pgs.order {

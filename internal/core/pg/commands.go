@@ -26,7 +26,8 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 				"to revert to: bring back the OSDs that have the shards, or use pg unfound delete", pg.cfg.PG))
 			return
 		}
-		if pg.pri.recovery.countUnfound() > 0 && !pg.pri.peering.serving() {
+		mayHaveUnfound := pg.pri.recovery.countUnfound() > 0 || !pg.pri.peering.isActive()
+		if mayHaveUnfound && !pg.pri.peering.serving() {
 			pg.host.fail(r.Request, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
 			return
 		}

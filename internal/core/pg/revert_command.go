@@ -29,6 +29,9 @@ func (v *reverter) handleCommand(to core.Request, mode revertMode, force bool) {
 		v.request.waiting = append(v.request.waiting, to)
 	case v.request != nil:
 		v.host.fail(to, wire.Denied.Errorf("pg %v: another command is still working on its unfound objects", v.cfg.PG))
+	case v.recovery.countUnfound() == 0 && v.own.missing.len() > 0:
+		v.host.fail(to, wire.Denied.Errorf("pg %v has no unfound objects so far, but is still searching for %s; try again "+
+			"once zeph health detail names it", v.cfg.PG, units.CountText(v.own.missing.len(), "missing object")))
 	case v.recovery.countUnfound() == 0:
 		v.host.replyJSON(to, fmt.Sprintf("pg %v has no unfound objects", v.cfg.PG), []string{})
 	case len(unasked) > 0:

@@ -39,9 +39,9 @@ func checkSplitBrains(v *softstate.View) *check {
 			"the rejected directory could acknowledge writes by itself, and the cluster does not have those",
 		Next: []advice{
 			run("zeph pool ls"),
-			say("raise the min_size of these PGs' pools to 2, if you can"),
 			say("keep the directory, and write again what clients have stored since it was copied; to compare an object").
 				run("zeph-osd store inspect --data DIR POOL-ID/OBJECT"),
+			say("to keep this from happening again, give the pools of these PGs min_size 2"),
 			say("then clear this warning").run("zeph osd dismiss %d --yes", int32(ids[0])),
 		},
 	}

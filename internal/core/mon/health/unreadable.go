@@ -52,12 +52,13 @@ func checkUnfound(v *softstate.View, pgs []pgWithState, mayName func(pool string
 	case corrupt > 0:
 		c.Why += "; " + whyCorrupt(corrupt, othersMayHave)
 	}
+	areLost := corrupt == total && !othersMayHave
+	if areLost && pool.K == 0 { // before the advice to remove an object, which would remove those too
+		c.Why += ", or an OSD has an older version"
+		c.Next = append(c.Next, say("go back to older versions, if any exist").run("zeph pg unfound revert %v", first))
+	}
 	c.Next = append(c.Next, adviseOnLost(v, pgs, mayName, func(p *softstate.PG) bool { return p.Unfound > 0 })...)
-	if corrupt == total && !othersMayHave {
-		if pool.K == 0 {
-			c.Next = append(c.Next,
-				say("go back to older versions, if any exist").run("zeph pg unfound revert %v", first))
-		}
+	if areLost {
 		c.Next = append(c.Next,
 			say("or delete all of the PG's unfound objects, with their attributes and omaps").
 				run("zeph pg unfound delete %v", first))
