@@ -118,7 +118,7 @@ func checkNewSnap(m *osdmap.Map, p *osdmap.Pool, name string) error {
 	switch old, exists := m.SnapNamed(p.ID, name); {
 	case p.Type != osdmap.Replicated:
 		return fmt.Errorf("pool %s is erasure-coded, and only replicated pools have snapshots, because OSDs cannot "+
-			"clone shards; to keep a copy, use zeph cp -r", p.Name)
+			"clone shards; to keep a copy, use zeph pool copy", p.Name)
 	case len(name) > maxSnapName || !utf8.ValidString(name) || strings.ContainsFunc(name, unprintable):
 		return fmt.Errorf("snapshot name %q: expected at most %d bytes of printable text", name, maxSnapName)
 	case exists:
