@@ -34,6 +34,8 @@ type scrubber struct {
 	reservations reservations
 	turns        turns
 	last         findings // of the last complete scrub; a light scrub retains earlier deep findings
+
+	knownPhantoms []store.Key // those that were seen before the current scrub started; see whyKeepPhantom
 }
 
 // scrub is one pass over the PG. The zero value means no scrub.
@@ -54,6 +56,7 @@ type scrub struct {
 	found     []Inconsistency // in the current chunk
 	result    findings        // in the earlier chunks
 	repaired  uint64          // number of object replicas repaired
+	phantoms  []store.Key     // those that this scrub is the first to see
 
 	// See scrub_missing.go.
 	duringRecovery bool                        // the scrub has overtaken recovery
@@ -375,6 +378,9 @@ func (s *scrubber) finish() {
 		left = s.own.info.Inconsistent
 	}
 	left += s.result.left
+	if left == 0 {
+		s.knownPhantoms = nil
+	}
 	s.own.info.Inconsistent = left
 	s.own.stampScrub(s.deep)
 	s.group.historyChanged()
@@ -402,6 +408,7 @@ func (s *scrubber) interrupt() {
 func (s *scrubber) end() {
 	s.reservations.release()
 	postponed := s.postponed
+	s.knownPhantoms = append(s.knownPhantoms, s.phantoms...)
 	s.scrub = scrub{}
 	if postponed != nil {
 		s.request(*postponed)

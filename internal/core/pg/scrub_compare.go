@@ -37,10 +37,11 @@ type WrongCopy struct {
 func (s *scrubber) compareReplicas(k store.Key) {
 	want, deleted := s.authoritativeVersion(k)
 	nothing := "was deleted, and still exists"
+	in := Inconsistency{Object: k.String(), key: k, Version: want.String(), version: want, deep: s.deep, onlyData: true}
 	if !deleted && want.IsZero() && s.isNoObject(k) {
 		deleted, nothing = true, "damaged record that belongs to no object"
+		in.Why = s.whyKeepPhantom(k)
 	}
-	in := Inconsistency{Object: k.String(), key: k, Version: want.String(), version: want, deep: s.deep, onlyData: true}
 	var right []wire.PGScrubObj
 	for _, c := range s.replicas {
 		o, there := c.objects[k]
@@ -170,15 +171,6 @@ func equalObjects(all []wire.PGScrubObj) bool {
 		}
 	}
 	return true
-}
-
-// isNoObject reports whether a corrupt record is probably a phantom: a record that belongs to no real object, and
-// appeared when bit rot changed the key of another record. That is assumed if the record's name does not match its hash
-// and the object is absent from at least one replica. In a pool of size 1, the hash mismatch is enough. The caller has
-// already checked that the log has no entry for k.
-func (s *scrubber) isNoObject(k store.Key) bool {
-	isMissing := func(c chunkListing) bool { _, there := c.objects[k]; return !there }
-	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.replicas, isMissing))
 }
 
 // authoritativeVersion returns the version that an object should have: the version in the log, or the highest version
