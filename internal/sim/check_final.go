@@ -11,6 +11,7 @@ import (
 	"zeph/internal/sim/history"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/wire"
 )
 
 // finalChecker checks a run after its faults have ended. Unlike the other checkers, it makes the clients and the
@@ -83,6 +84,10 @@ const (
 // checkResponseTimes writes and reads every object once more, after the faults have ended and all PGs are clean. It
 // reports any operation that takes too long, along with the PG that it is waiting for.
 func (ck *finalChecker) checkResponseTimes() {
+	// The loss of all monitors is not over until each client has noticed that its connection to the old ones is dead.
+	if noticed := ck.c.recoveredAt + 2*wire.StallTimeout; ck.c.recoveries > 0 && ck.c.w.now < noticed {
+		ck.c.w.Run(noticed)
+	}
 	began, from := ck.c.w.now, len(ck.ledger.history)
 	timeout := ck.responseTimeout()
 	var started []history.Operation

@@ -25,6 +25,7 @@ func TestNoFalseAlarms(t *testing.T) {
 		{"a comparison sees a corrupt write that is then deleted", "testdata/rare/decaying-snapshots.yaml", 454, true},
 		{"a lone, unsure OSD cannot read a snapshot", "testdata/rare/decaying-snapshots.yaml", 476, true},
 		{"a 2+1 pool completes a write while its third member is full", "", 64762033000140, true},
+		{"a client still waits on its connection to a lost monitor", "testdata/rare/split-brain.yaml", 92405116000003, true},
 		{"an OSD serves alone while its copy has taken over", "", 203542776000110, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {

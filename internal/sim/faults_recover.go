@@ -174,6 +174,7 @@ func (d *disaster) start(base int, known osdmap.Epoch, recovered *mon.State, mon
 	}
 	c.log.replace(states, mons...)
 	c.recoveries++
+	c.recoveredAt = c.w.now
 	d.clients.mons.newestEpoch = 0
 	for _, m := range mons {
 		m.isWithheld = false

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"time"
 
 	"zeph/internal/core"
 	"zeph/internal/core/mon"
@@ -20,9 +21,10 @@ import (
 
 // lostEpochs tracks the two histories.
 type lostEpochs struct {
-	followed    []core.State // the states before the monitors were lost; nil while the log continues them
-	recoveries  int          // how often the monitors have been started from another state
-	highestLost osdmap.Epoch // the highest epoch of any state that the log has dropped; clients may have to leave its map
+	followed    []core.State  // the states before the monitors were lost; nil while the log continues them
+	recoveries  int           // how often the monitors have been started from another state
+	recoveredAt time.Duration // when they last were
+	highestLost osdmap.Epoch  // the highest epoch of any state that the log has dropped; clients may have to leave its map
 	onContinue  func(common int)
 }
 
