@@ -120,6 +120,8 @@ func (rp replacer) read(o *object, op *operation) outcome {
 		return qu.startSnapRead(o, op)
 	case snap != 0 || left.record.corrupt:
 		return rp.reject(op, "")
+	case rp.mayBeUndone(o.key):
+		return rp.reject(op, unsettledRemains)
 	case !qu.lease.isHeld():
 		return waiting
 	case slices.ContainsFunc(op.read.Steps, readsContent):
@@ -157,11 +159,20 @@ func (rp replacer) replace(o *object, op *operation) outcome {
 	out := rp.orderAfter(&write{key: o.key, obj: o, op: op},
 		rp.checkResend, rp.repeatUnlogged, rp.checkReady, rp.plan, rp.checkOmap, rp.checkSnapshots, rp.carryOver,
 		rp.checkMembers, rp.awaitRoom, rp.backend.encode, rp.throttle, rp.giveUp)
-	if out == onlyReads {
-		return rp.queue.replyAsRead(o, op)
+	switch {
+	case out != onlyReads:
+		return out
+	case rp.mayBeUndone(o.key):
+		return rp.reject(op, unsettledRemains)
 	}
-	return out
+	return rp.queue.replyAsRead(o, op)
 }
+
+// mayBeUndone reports whether the primary may yet find that the corrupt version was never acknowledged, and undo it. No
+// client may see that version then, not even through a failed condition (H356).
+func (rp replacer) mayBeUndone(k store.Key) bool { return rp.recovery.salvager().mayFallBackLater(k) }
+
+const unsettledRemains = ", and its last write may yet be undone; see zeph health detail"
 
 // checkReady waits for the members' missing sets, and rejects the writes that the remains do not support.
 func (rp replacer) checkReady(w *write) outcome {
