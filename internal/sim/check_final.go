@@ -51,6 +51,11 @@ func (ck *finalChecker) isHealed(id osdmap.PGID) bool {
 // It returns false after a violation.
 func (ck *finalChecker) awaitClean(when string) (clean []osdmap.PGID, ok bool) {
 	const grace = 10 * time.Second // for the PGs that do not have to become clean
+	// A PG stays clean until the primary learns that a repair has taken a replica's object away, to be recovered.
+	isRepairing := func(id osdmap.PGID) bool { return status.HasState(ck.c.pgState(id), "repair") }
+	if slices.ContainsFunc(ck.c.allPGs(), isRepairing) {
+		ck.c.runUntil(grace, func() bool { return !slices.ContainsFunc(ck.c.allPGs(), isRepairing) })
+	}
 	if !ck.c.runUntil(min(grace, ck.limit), ck.c.allSettled) {
 		ck.c.runUntil(ck.limit-grace, func() bool { return ck.c.everyPG(ck.isHealed) })
 	}

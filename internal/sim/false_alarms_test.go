@@ -26,6 +26,7 @@ func TestNoFalseAlarms(t *testing.T) {
 		{"a lone, unsure OSD cannot read a snapshot", "testdata/rare/decaying-snapshots.yaml", 476, true},
 		{"a 2+1 pool completes a write while its third member is full", "", 64762033000140, true},
 		{"a client still waits on its connection to a lost monitor", "testdata/rare/split-brain.yaml", 92405116000003, true},
+		{"a repair is halfway through an object", "testdata/aimed/absent-older.yaml", 100357, false},
 		{"an OSD serves alone while its copy has taken over", "", 203542776000110, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
