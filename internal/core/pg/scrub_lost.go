@@ -132,6 +132,22 @@ func (s *scrubber) skipUnfound(all map[store.Key]bool) {
 		if s.keys.holds(k) {
 			all[k] = true
 			s.found = append(s.found, Inconsistency{Object: k.String(), key: k, Why: whyUnfound})
+			s.markVanished(k)
+		}
+	}
+}
+
+// markVanished marks a skipped object as missing on the members that have no record of it. A corrupt key may have hidden
+// it there, and once this scrub has removed that key, nothing else would show the loss (H357).
+func (s *scrubber) markVanished(k store.Key) {
+	m, isMissing := s.own.missing.need[k]
+	if !isMissing || m.Need.Seq >= unknownSeq { // a version that is made up ends in a revert, which every member gets
+		return
+	}
+	for _, c := range s.replicas {
+		_, isListed := c.objects[k]
+		if q := s.group.peerOf(c.osd); q != nil && !isListed && !q.missing.has(k) {
+			s.orders = append(s.orders, &repairOrder{osd: c.osd, key: k, need: m.Need, sent: never})
 		}
 	}
 }
