@@ -8,11 +8,11 @@ import (
 
 	"zeph/internal/core"
 	"zeph/internal/core/mon"
+	"zeph/internal/core/pg"
 	"zeph/internal/sim/history"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/store"
-	"zeph/pkg/wire"
 )
 
 // excess records where a run has exceeded the fault budget. Only the affected objects may lose writes, and each loss is
@@ -119,15 +119,17 @@ func (b *budget) noteGivenUp(id osdmap.PGID, name string) {
 	}
 }
 
-// noteEffect notices a client's write that gives up a corrupt version of one of the workload's objects.
+// noteEffect notices a client's write that gives up a corrupt version of one of the workload's objects. Only the
+// primary's log shows that, since the sub-writes look like any others if it overwrites its copy in place.
 func (b *budget) noteEffect(e core.Effect) {
-	call, _ := e.(core.Call)
-	w, isSubWrite := call.Body.(*wire.SubWrite)
-	if !isSubWrite || !w.Replaces {
+	line, _ := e.(core.Log)
+	if line.Message != pg.GivesUpForWrite {
 		return
 	}
-	if _, isKnown := b.c.nameIndex[w.Object]; isKnown {
-		b.noteGivenUp(osdmap.PGID(w.PG), w.Object)
+	for _, name := range b.c.names {
+		if slices.Contains(line.Args, any(b.c.keyOf(name).String())) {
+			b.noteGivenUp(b.c.pgOf(name), name)
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"zeph/internal/core"
+	"zeph/internal/core/pg"
 	"zeph/internal/sim/history"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -88,13 +89,12 @@ func TestRevertExcusesOnlySnapshots(t *testing.T) {
 	record := b.faultOf(c.osds[1], id, "reg.1")
 	record.inRecord = true
 	b.charge(record)
-	write := new(wire.SubWrite)
-	write.PG, write.Object = wire.PG(id), "reg.0"
-	if b.noteEffect(core.Call{Send: core.Send{Body: write}}); isExcused(snapshotLost, "reg.0") {
-		t.Error("an ordinary write excuses a snapshot")
+	line := core.Log{Message: "pg cannot read an object", Args: []any{"object", c.keyOf("reg.0").String()}}
+	if b.noteEffect(line); isExcused(snapshotLost, "reg.0") {
+		t.Error("a failed read excuses a snapshot")
 	}
-	write.Replaces = true
-	if b.noteEffect(core.Call{Send: core.Send{Body: write}}); !isExcused(snapshotLost, "reg.0") {
+	line.Message = pg.GivesUpForWrite
+	if b.noteEffect(line); !isExcused(snapshotLost, "reg.0") || isExcused(snapshotLost, "reg.2") {
 		t.Error("a write that gives up the corrupt version excuses less than a revert")
 	}
 	clear(b.snapsExposed)

@@ -28,6 +28,7 @@ func TestNoFalseAlarms(t *testing.T) {
 		{"a client still waits on its connection to a lost monitor", "testdata/rare/split-brain.yaml", 92405116000003, true},
 		{"a repair is halfway through an object", "testdata/aimed/absent-older.yaml", 100357, false},
 		{"an OSD serves alone while its copy has taken over", "", 203542776000110, true},
+		{"a write gives up a corrupt version in place", "testdata/aimed/absent-rollback.yaml", 300170, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

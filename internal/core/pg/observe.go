@@ -10,6 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
+// GivesUpForWrite is what a primary logs when a client's write replaces an object that is corrupt everywhere (8.10).
+const GivesUpForWrite = "pg gives up a corrupt object for a client's write"
+
 // Serves reports whether the PG would serve reads at the given time.
 func (pg *PG) Serves(now core.Time) bool {
 	return pg.isSoleLeader(now) && pg.pri.lease.left(now.Mono) > 0

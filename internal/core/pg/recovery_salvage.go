@@ -227,7 +227,7 @@ func (s salvager) giveUp(k store.Key, left *remains) (bool, *wire.Error) {
 		loss.kept, loss.until = false, s.Epoch()
 	}
 	s.host.sometimes("pg replaces an object that is corrupt everywhere")
-	s.host.logWarn("pg gives up a corrupt object for a client's write", "object", k.String())
+	s.host.logWarn(GivesUpForWrite, "object", k.String())
 	v.updateSnapshots(r, loss, left.family)
 	return s.abandon(k), nil
 }
