@@ -42,3 +42,13 @@ func TestNoFalseAlarms(t *testing.T) {
 		})
 	}
 }
+
+// TestLastStepStartsOSD repeats a run in which an OSD boots, and so ends a PG's interval, just before the final writes.
+func TestLastStepStartsOSD(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "simulates a run with many faults")
+	o := Options{Seed: 169883867000191, Erasure: []scenario.Code{{K: 2, M: 1}, {K: 2, M: 2}, {K: 4, M: 2}}}
+	if r := Run(o); len(r.Violations) > 0 {
+		t.Error(r.Violations)
+	}
+}

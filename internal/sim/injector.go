@@ -212,9 +212,12 @@ func (f *fault) after(lo, hi time.Duration, do func()) {
 }
 
 // awaitLastSteps lets the faults that began before the end take their remaining steps, which may disturb the cluster
-// once more. The checks that follow assume that nothing does.
+// once more. The checks that follow assume that nothing does, so an OSD that such a step has started must boot first.
 func (inj *injector) awaitLastSteps() {
-	inj.c.runUntil(30*time.Second, func() bool { return inj.pending == 0 })
+	if inj.pending > 0 {
+		inj.c.runUntil(30*time.Second, func() bool { return inj.pending == 0 })
+		inj.c.runUntil(10*time.Second, inj.c.haveAllBooted)
+	}
 }
 
 // afterUnlessEnded is like after, but does nothing if the fault phase has ended by then, because a later fault

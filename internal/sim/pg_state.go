@@ -49,6 +49,16 @@ func (c *Cluster) pgState(id osdmap.PGID) string {
 // allClean reports whether every PG is active+clean.
 func (c *Cluster) allClean() bool { return c.everyPG(c.isCleanPG) }
 
+// haveAllBooted reports whether the newest map shows every running OSD process as up.
+func (c *Cluster) haveAllBooted() bool {
+	for id, n := range c.osds {
+		if o, _ := c.state().Map().OSD(osdmap.OSDID(id)); n.Up() && (!o.Up || !n.runsAs(wire.GID(o.GID))) {
+			return false
+		}
+	}
+	return true
+}
+
 // allIntact reports whether every PG is intact.
 func (c *Cluster) allIntact() bool { return c.everyPG(c.isIntact) }
 
