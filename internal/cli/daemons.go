@@ -3,7 +3,12 @@
 package cli
 
 import (
-	"zeph/internal/cli/kube"
+	"github.com/spf13/cobra"
+
+	"zeph/internal/cli/app"
+	"zeph/internal/cli/labcmd"
+	"zeph/internal/cli/learncmd"
+	"zeph/internal/cli/servecmd"
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos"
 	"zeph/internal/run/mondaemon"
@@ -11,7 +16,12 @@ import (
 )
 
 // daemons maps daemon names to entry points. When invoked under one of these names, the binary runs that daemon.
-var daemons = map[string]func() int{"zeph-mon": mondaemon.Main, "zeph-osd": osddaemon.Main, "zeph-kube": kube.Main}
+var daemons = map[string]func() int{"zeph-mon": mondaemon.Main, "zeph-osd": osddaemon.Main}
+
+// daemonCommands returns the commands that start daemons or inspect their directories.
+func daemonCommands(a *app.App) []*cobra.Command {
+	return append(labcmd.Commands(a), learncmd.Command(a), servecmd.Command(a))
+}
 
 func init() { lab.HasDaemons = true }
 

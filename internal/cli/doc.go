@@ -12,7 +12,9 @@
 //	crushcmd    crush, place                                             CRUSH maps and placements
 //	whatif      whatif, and the summary before a change                  what a change would move
 //	simcmd      sim                                                      the simulator
-//	labcmd      lab, s3, chaos, learn, serve                             experiments with real processes
+//	labcmd      lab, s3, chaos                                           experiments with real processes
+//	learncmd    learn                                                    lessons, and labs for students
+//	servecmd    serve                                                    the web UI and metrics
 //	cephcmd     ceph, rados                                              Ceph-compatible command lines
 //
 // The command packages are built on these shared packages:
@@ -25,7 +27,8 @@
 //
 // Command packages import the shared packages, and each shared package imports only those listed below it. Command
 // packages do not import each other, with these exceptions: clustercmd and crushcmd use whatif, cephcmd uses
-// clustercmd, simcmd uses whatif and cephcmd, and labcmd uses clustercmd and simcmd. No subpackage imports cli.
+// clustercmd, simcmd uses whatif and cephcmd, labcmd uses clustercmd and simcmd, and learncmd uses durabilitycmd. No
+// subpackage imports cli.
 //
 // Within each package, a command lives in the file of the same name, such as clustercmd/osd.go for "zeph osd". Files
 // such as clustercmd/pg_text.go format human-readable output.

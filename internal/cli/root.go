@@ -19,7 +19,6 @@ import (
 	"zeph/internal/cli/crushcmd"
 	"zeph/internal/cli/durabilitycmd"
 	"zeph/internal/cli/electioncmd"
-	"zeph/internal/cli/labcmd"
 	"zeph/internal/cli/objectcmd"
 	"zeph/internal/cli/render"
 	"zeph/internal/cli/simcmd"
@@ -100,7 +99,7 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	}
 	root.AddCommand(crushcmd.Commands(a)...)
 	root.AddCommand(simcmd.Command(a), simcmd.ExperimentCommand(a))
-	root.AddCommand(labcmd.Commands(a)...)
+	root.AddCommand(daemonCommands(a)...)
 	root.AddCommand(cephcmd.NewTranslator(a, p).Commands()...)
 	root.AddCommand(more...)
 	var glance, version bool

@@ -15,6 +15,18 @@ type Lab struct {
 	isForRun bool // see ForRun
 }
 
+// OfClusterFile returns the lab that owns a cluster file, or nil if no lab does.
+func OfClusterFile(clusterFile string) *Lab {
+	if real, err := filepath.EvalSymlinks(clusterFile); err == nil {
+		clusterFile = real
+	}
+	l, err := Open(filepath.Dir(clusterFile))
+	if err != nil || filepath.Base(l.ClusterFile()) != filepath.Base(clusterFile) {
+		return nil
+	}
+	return l
+}
+
 // Open opens the lab in a directory, whether or not it is running.
 func Open(dir string) (*Lab, error) {
 	abs, err := filepath.Abs(dir)

@@ -1,4 +1,2 @@
-// Package labcmd implements the commands for experiments with real processes.
-//
-// The daemons do not run on Windows, where these commands only print an error to that effect.
+// Package labcmd implements zeph lab, zeph s3 and zeph chaos, the commands for experiments with real processes.
 package labcmd

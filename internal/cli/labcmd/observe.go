@@ -28,7 +28,7 @@ func observe(a *app.App, hasTrouble bool) ([]view.Daemon, []view.Fault) {
 		return nil, nil
 	}
 	var faults []cutgate.Fault
-	if l := labOf(path); l != nil {
+	if l := lab.OfClusterFile(path); l != nil {
 		faults, _ = l.Faults()
 		if !hasTrouble && len(faults) == 0 {
 			return nil, nil

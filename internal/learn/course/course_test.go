@@ -27,7 +27,7 @@ func newProxy(t *testing.T) *Proxy {
 	if err := programs.Put("client", zeph); err != nil {
 		t.Fatal(err)
 	}
-	p := NewProxy(io.Discard, zeph, "learn", "serve-course")
+	p := NewProxy(io.Discard, zeph, "serve", "run-course")
 	t.Cleanup(p.Close)
 	return p
 }

@@ -18,6 +18,7 @@ import (
 	"zeph/internal/net/buffers"
 	"zeph/internal/net/hostaddr"
 	"zeph/internal/run/daemon"
+	"zeph/internal/run/lastlines"
 	"zeph/internal/run/moncache"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
@@ -128,7 +129,8 @@ func (s *settings) serve(ctx context.Context, cluster *realtime.Cluster, log *sl
 	id := osdmap.OSDID(s.id)
 	mons, known := s.Monitors(cluster, log)
 	size, _ := s.size() // already validated by complete
-	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size, Strict: true, ReplaceIndex: s.Replace}
+	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size, Strict: true}
+	cfg.ReplaceIndex, cfg.OnPanic = s.Replace, lastlines.OnPanic
 	st, err := openStore(s.Data, cfg, log, func() (*osdmap.Map, error) { return s.currentMap(ctx, cluster) })
 	if err != nil {
 		return err

@@ -116,7 +116,7 @@ internal/disk/blockio/powerloss             io    disk/blockio                  
 internal/disk/boltmeta                      io    disk/blockio,disk/filesystem              bbolt
 pkg/store/disk/internal/journal             io    disk/blockio,disk/durable                 xxhash
 internal/run/consensus                      io    core,net/messenger,disk/boltmeta,disk/durable,text/units,core/raftrecord,run/lastlines  raft,hclog,bbolt
-pkg/store/disk                              io    store,store/disk/internal/journal,disk/boltmeta,disk/durable,net/buffers,run/lastlines  bbolt,xxhash,btree
+pkg/store/disk                              io    store,store/disk/internal/journal,disk/boltmeta,disk/durable,net/buffers  bbolt,xxhash,btree
 internal/run/realtime                       io    core,net/socks,net/connlimit,store,disk/durable,text/yamlfile,core/compat,run/lastlines  yaml,unix
 internal/run/runninglab                     io    disk/durable,text/shell,text/textfile     -
 internal/run/moncache                       io    run/realtime,status,run/runninglab        -
@@ -168,7 +168,7 @@ internal/cli/pgsizes                        io    cli/mapinput,core/balance     
 internal/cli/balancecmd                     io    cli/pgsizes                               cobra
 internal/cli/space                          io    cli/pgsizes,sim/realmap                   -
 internal/cli/whatif                         io    cli/space,core/headroom                   cobra
-internal/cli/kube                           io    cli/whatif,core/mon/softstate             cobra
+internal/helm                               io    cli/whatif,core/mon/softstate             cobra
 internal/cli/clustercmd/relay               io    client,net/cutgate                        unix
 internal/cli/clustercmd                     io    cli/whatif,view/raftview,cli/balancecmd,core/cephreply,cli/clustercmd/relay,core/osd,view,core/mon/softstate,sim/placer,backup/s3pools  cobra
 internal/cli/cephcmd                        io    cli/clustercmd                            cobra
@@ -188,8 +188,10 @@ internal/cli/durabilitycmd                  io    cli/whatif,sim/durability,sim/
 internal/cli/placestudy                     io    cli/durabilitycmd                         cobra,pflag,errgroup
 internal/cli/crushcmd                       io    cli/placestudy,view/why                   cobra
 internal/learn/course                       io    web/play                                  -
-internal/cli/labcmd                         io    learn/roster,learn/course,cli/clustercmd,cli/simcmd,web/serve,learn,learn/lessons,cli/durabilitycmd  cobra,pflag
-internal/cli                                io    cli/objectcmd,cli/backupcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,run/mondaemon,run/osddaemon,cli/kube,cli/durabilitycmd,cli/electioncmd  cobra,pflag
+internal/cli/labcmd                         io    cli/clustercmd,cli/simcmd,web/serve       cobra,pflag
+internal/cli/learncmd                       io    learn/roster,learn,learn/lessons,cli/durabilitycmd  cobra,pflag
+internal/cli/servecmd                       io    cli/app,web/serve,learn/course            cobra
+internal/cli                                io    cli/objectcmd,cli/backupcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/learncmd,cli/servecmd,cli/cephcmd,run/mondaemon,run/osddaemon,cli/durabilitycmd,cli/electioncmd  cobra,pflag
 internal/test/testenv                       io    -                                         -
 internal/learn/harness/labtest              io    learn/harness,test/testenv                -
 internal/test/idp                           io    test/testenv                              -
@@ -209,7 +211,7 @@ gateway/s3/s3test                           io    gateway/s3/internal/api,zephte
 gateway/s3/clienttest                       io    -                                         -
 gateway/s3/internal/s3daemon                io    gateway/s3/internal/api,run/daemon,core/restoremark,disk/private  cobra,pflag
 gateway/s3/cmd/zeph-s3                      io    gateway/s3/internal/s3daemon              -
-gateway/s3/cmd/image                        io    gateway/s3/internal/s3daemon,cli          -
+gateway/s3/cmd/image                        io    gateway/s3/internal/s3daemon,cli,helm     -
 
 cmd/client                                  io    cli                                       -
 cmd/mon                                     io    run/mondaemon                             -

@@ -40,6 +40,10 @@ type Config struct {
 	// fatal to the store.
 	ReplaceIndex func(rename func() error) error
 
+	// OnPanic, if set, is deferred by the goroutine that commits transactions. A daemon can use it to flush its log
+	// before a panic ends the process. If it calls recover, it must panic again or exit.
+	OnPanic func()
+
 	acceptLoss bool // open the store even if the journal has lost transactions; see AcceptLoss
 
 	freeSpace func(path string) (uint64, error)                // for tests: free bytes; default durable.FreeSpace

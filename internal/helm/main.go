@@ -1,4 +1,4 @@
-// Package kube implements zeph-kube, which runs in the hooks, init containers and probes of the Helm chart in
+// Package helm implements zeph-kube, which runs in the hooks, init containers and probes of the Helm chart in
 // deploy/helm/zeph.
 //
 //	all-ready   hook before an upgrade: rejects it if a monitor or OSD is not ready
@@ -15,7 +15,7 @@
 //
 // The chart passes new flags as environment variables, which an older image ignores: an upgrade that reuses its
 // values keeps the old image.
-package kube
+package helm
 
 import (
 	"context"

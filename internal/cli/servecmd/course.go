@@ -1,6 +1,6 @@
 //go:build !windows
 
-package labcmd
+package servecmd
 
 import (
 	"os"
@@ -17,8 +17,8 @@ import (
 const (
 	// courseVariable is the default of --course.
 	courseVariable = "ZEPH_COURSE"
-	// courseChild is the hidden subcommand of zeph learn that runs the course's simulator for zeph serve.
-	courseChild = "serve-course"
+	// courseChild is the hidden subcommand that runs the course's simulator.
+	courseChild = "run-course"
 )
 
 // offersCourse reports whether zeph serve includes the course. Its simulator uses the server's CPU and memory, so only a
@@ -44,7 +44,7 @@ func newCourse(a *app.App) (*course.Proxy, error) {
 	if err != nil {
 		return nil, err
 	}
-	return course.NewProxy(a.Stderr, self, "learn", courseChild), nil
+	return course.NewProxy(a.Stderr, self, "serve", courseChild), nil
 }
 
 func courseChildCommand() *cobra.Command {

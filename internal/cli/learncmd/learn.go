@@ -1,6 +1,6 @@
 //go:build !windows
 
-package labcmd
+package learncmd
 
 import (
 	"bytes"
@@ -29,7 +29,8 @@ import (
 	"zeph/internal/text/textfile"
 )
 
-func learnCommand(a *app.App) *cobra.Command {
+// Command returns zeph learn.
+func Command(a *app.App) *cobra.Command {
 	cmd := cmdline.Group("learn", "Learn how a storage cluster works, with automatically graded labs",
 		learnWhyCommand(a),
 		learnStartCommand(a),
@@ -38,7 +39,6 @@ func learnCommand(a *app.App) *cobra.Command {
 		learnPackCommand(a),
 		learnGradeCommand(a),
 		learnNewCommand(a),
-		courseChildCommand(),
 	)
 	cmd.Long = cmd.Short + ".\n\nWithout a command, list the labs and your progress in the current directory."
 	cmd.Example = "  zeph learn why lease  see what goes wrong without one of the protocol's rules\n" +

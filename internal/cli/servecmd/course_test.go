@@ -1,12 +1,13 @@
 //go:build !windows
 
-package labcmd
+package servecmd
 
 import (
 	"strings"
 	"testing"
 
 	"zeph/internal/cli/app"
+	_ "zeph/internal/test/testenv"
 )
 
 func TestOffersCourse(t *testing.T) {
@@ -24,7 +25,7 @@ func TestOffersCourse(t *testing.T) {
 		{flags: "--course=false", variable: "true", isLab: true},
 	} {
 		t.Setenv(courseVariable, c.variable)
-		cmd := serveCommand(new(app.App))
+		cmd := Command(new(app.App))
 		if err := cmd.ParseFlags(strings.Fields(c.flags)); err != nil {
 			t.Fatal(err)
 		}

@@ -1,6 +1,6 @@
 //go:build !windows
 
-package labcmd
+package learncmd
 
 import (
 	"bufio"

@@ -1,6 +1,6 @@
 //go:build !windows
 
-package labcmd
+package servecmd
 
 import (
 	"context"
@@ -31,7 +31,8 @@ const defaultListen = "127.0.0.1:9283"
 // isCompose reports whether this process runs in the service "serve" of the Compose cluster.
 func isCompose() bool { return os.Getenv("ZEPH_DEPLOYMENT") == softstate.Compose }
 
-func serveCommand(a *app.App) *cobra.Command {
+// Command returns zeph serve.
+func Command(a *app.App) *cobra.Command {
 	var listen, act string
 	var hosts []string
 	cmd := cmdline.Verb("serve", "Serve the web UI and Prometheus metrics", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
@@ -51,7 +52,7 @@ func serveCommand(a *app.App) *cobra.Command {
 				return cmdline.Usagef(cmd, "--allow-host %q: expected one host name, such as zeph.example.com", host)
 			}
 		}
-		config := serve.Config{Name: filepath.Base(filepath.Dir(path)), Version: app.ThisBuild().Version, Lab: labOf(path)}
+		config := serve.Config{Name: filepath.Base(filepath.Dir(path)), Version: app.ThisBuild().Version, Lab: lab.OfClusterFile(path)}
 		config.Hosts, config.LinkCommand = hosts, linkCommand(cmd, config.Lab)
 		config.Token = func() (string, error) {
 			owner, err := ownerOf(a)
@@ -104,20 +105,8 @@ func serveCommand(a *app.App) *cobra.Command {
 	cmd.Flags().StringArrayVar(&hosts, "allow-host", nil, "also serve the web UI under this host `NAME`, such as a proxy's; may be repeated")
 	cmd.Flags().Bool("course", false, "also serve the course, whose simulated clusters run on this machine (default $"+courseVariable+", or else true for a lab)")
 	a.CompleteFlag(cmd, "act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
-	cmd.AddCommand(serveLinkCommand(a))
+	cmd.AddCommand(serveLinkCommand(a), courseChildCommand())
 	return cmd
-}
-
-// labOf returns the lab that owns a cluster file, or nil if no lab does.
-func labOf(clusterFile string) *lab.Lab {
-	if real, err := filepath.EvalSymlinks(clusterFile); err == nil {
-		clusterFile = real
-	}
-	l, err := lab.Open(filepath.Dir(clusterFile))
-	if err != nil || filepath.Base(l.ClusterFile()) != filepath.Base(clusterFile) {
-		return nil
-	}
-	return l
 }
 
 // whatToAct returns the actions that the web UI is allowed to take. By default, all actions are allowed if the cluster

@@ -1,6 +1,6 @@
 //go:build !windows
 
-package labcmd
+package servecmd
 
 import (
 	"bufio"
@@ -50,7 +50,7 @@ $` + pagePortVariable + ` replaces.`,
 		address := "http://" + defaultListen
 		if len(args) > 0 {
 			address = args[0]
-		} else if l := labOf(path); l != nil && l.PageAddress() != "" {
+		} else if l := lab.OfClusterFile(path); l != nil && l.PageAddress() != "" {
 			address = l.PageAddress()
 		} else if port := os.Getenv(pagePortVariable); port != "" {
 			address = "http://127.0.0.1:" + port
