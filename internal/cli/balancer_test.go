@@ -37,7 +37,7 @@ func TestBalancerChangesARunningCluster(t *testing.T) {
 		{"ceph balancer status", cmdline.ExitDone, `"active": true`},
 		{"balancer off", cmdline.ExitDone, ""},
 		{"balancer status", cmdline.ExitDone, "state      off\n"},
-		{"balancer mode upmap-read", cmdline.ExitDone, "requires the feature pg_upmap_primaries"},
+		{"balancer mode upmap-read", cmdline.ExitDone, "mode is upmap-read"},
 		{"ceph osd pool set wide pg_autoscale_mode warn", cmdline.ExitDone, ""},
 		{"ceph osd pool get wide pg_autoscale_mode", cmdline.ExitDone, "pg_autoscale_mode: warn"},
 		{"pool autoscale-status", cmdline.ExitDone, "wide  warn"},

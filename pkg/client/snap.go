@@ -25,9 +25,8 @@ func snapOf(s *status.Snap) Snap { return Snap{s.ID, s.Name, time.UnixMilli(int6
 
 // SnapOptions configures CreateSnap.
 type SnapOptions struct {
-	// Yes confirms creating the cluster's first snapshot even though clients from release 0.1 or 0.2 have connected
-	// recently. The snapshot locks such clients out permanently, so without Yes, CreateSnap returns ErrDenied in that
-	// case.
+	// Yes confirms creating the cluster's first snapshot even though a client that is too old for snapshots has
+	// connected recently. The snapshot locks it out permanently, so without Yes, CreateSnap returns ErrDenied then.
 	Yes bool
 }
 

@@ -50,8 +50,7 @@ type Credit struct {
 	Open []uint64 `cbor:"2,keyasint,omitzero"`
 	// The sender is out of buffer memory and will read the next message later.
 	Full bool `cbor:"3,keyasint,omitzero"`
-	// Bytes read from the connection so far, if messages are arriving slowly. Full then says nothing about memory: it is
-	// set only so that releases up to 0.7 keep waiting.
+	// Bytes read from the connection so far, if messages are arriving slowly. Full then says nothing about memory.
 	Arrived uint64 `cbor:"60,keyasint,omitzero"`
 	// The requests in Open may be waiting for a slow link between the sender and another OSD.
 	Slow bool `cbor:"61,keyasint,omitzero"`

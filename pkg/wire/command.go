@@ -33,8 +33,7 @@ type CommandReply struct {
 	Size uint64 `cbor:"3,keyasint,omitzero"`
 	// Creation time of the monitor's cluster, if the command asked for it.
 	Created osdmap.UnixMilli `cbor:"4,keyasint,omitzero"`
-	// If the result has several pages, the first 8 bytes of its SHA-256, big-endian and with the lowest bit set; 0 from
-	// release 0.11 and older.
+	// If the result has several pages, the first 8 bytes of its SHA-256, big-endian and with the lowest bit set.
 	Checksum uint64 `cbor:"5,keyasint,omitzero"`
 }
 
@@ -123,7 +122,7 @@ type List struct {
 	Omap    bool         `cbor:"8,keyasint,omitzero"` // report the size of each omap
 	Snap    osdmap.Epoch `cbor:"9,keyasint,omitzero"` // id of the snapshot to list; 0: the current objects
 	// If set, the reply may leave out the names that do not start with it, so a page may be empty although more follow.
-	// They still count toward Max. Releases up to 0.12 ignore this field.
+	// They still count toward Max.
 	Prefix string `cbor:"10,keyasint,omitempty"`
 }
 
@@ -136,7 +135,7 @@ type Cursor struct {
 }
 
 // ListReply is the reply to a List. On a PG's last page, More is false and Next is the start of the next PG in hash
-// order, or zero if there is none. Releases up to 0.2, whose PGs never split, always leave Next zero on a last page.
+// order, or zero if there is none.
 type ListReply struct {
 	Objects []Listed `cbor:"1,keyasint,omitempty"`
 	Next    Cursor   `cbor:"2,keyasint,omitzero"` // where to continue; if More is false, the start of the next PG

@@ -173,11 +173,8 @@ type Error struct {
 
 	Final bool `cbor:"58,keyasint,omitzero"` // no attempt with this request id has taken effect, or ever will
 
-	// With the code "damaged", the write would replace a corrupt object if it also cleared the unreadable omap.
-	// Only release 0.9 sets it. Clearing the omap also destroys its intact entries.
-	OmapLost bool `cbor:"80,keyasint,omitzero"`
-	// With the code "damaged", the object is lost for certain, and accepts a write that replaces all of its data.
-	// Only release 0.9 sets it.
+	// OmapLost and Replaceable are no longer set, but their numbers stay reserved.
+	OmapLost    bool `cbor:"80,keyasint,omitzero"`
 	Replaceable bool `cbor:"81,keyasint,omitzero"`
 
 	// The request needs a key, although the cluster may serve other requests without one. Unlike Keys, it does not
@@ -188,8 +185,7 @@ type Error struct {
 	UnknownKey bool `cbor:"171,keyasint,omitzero"`
 }
 
-// WantsKey returns the error for a sender that must authenticate but has not. It uses a code that release 0.1
-// understands.
+// WantsKey returns the error for a sender that must authenticate but has not.
 func WantsKey(sender Entity) *Error {
 	text := fmt.Sprintf("this cluster demands a key, and %v has shown none; only a cluster with --auth none needs no key", sender)
 	return &Error{Code: Denied, Text: text, Keys: true}

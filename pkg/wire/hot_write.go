@@ -28,8 +28,7 @@ type WriteReply struct {
 	Version PGVersion `cbor:"1,keyasint"`
 	Results []Result  `cbor:"2,keyasint,omitempty"` // one per step, up to the first that failed; empty: all succeeded
 	Times   *Times    `cbor:"3,keyasint,omitempty"` // latency breakdown, if the request was traced
-	// The object's new modification time, in milliseconds since 1970. It may be absent from the reply to a resend, and
-	// releases 0.1 and 0.2 never send it.
+	// The object's new modification time, in milliseconds since 1970. It may be absent from the reply to a resend.
 	Modified osdmap.UnixMilli `cbor:"4,keyasint,omitzero"`
 	// Id of the cluster's newest snapshot; 0: none. The client's later writes must carry at least this epoch.
 	Snap osdmap.Epoch `cbor:"5,keyasint,omitzero"`

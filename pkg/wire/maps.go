@@ -10,7 +10,7 @@ type Maps struct {
 
 	// Creation time of the map that the first of Changes applies to, in milliseconds since 1970.
 	Made osdmap.UnixMilli `cbor:"4,keyasint,omitzero"`
-	// Digest of that map; 0 from releases up to 0.7.
+	// Digest of that map.
 	Digest uint64 `cbor:"64,keyasint,omitzero"`
 }
 
@@ -29,7 +29,7 @@ type GetMaps struct {
 	Verify osdmap.Epoch `cbor:"7,keyasint,omitzero"`
 	// Creation time of the client's cluster, as in Command.
 	Created osdmap.UnixMilli `cbor:"8,keyasint,omitzero"`
-	// Digest of the requester's map of epoch After. Only OSDs send it, from release 0.8 on.
+	// Digest of the requester's map of epoch After. Only OSDs send it.
 	Digest uint64 `cbor:"64,keyasint,omitzero"`
 }
 

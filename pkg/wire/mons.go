@@ -34,5 +34,5 @@ type Followed struct {
 
 	Outdated bool `cbor:"3,keyasint,omitzero"` // the monitors have lost epochs, so OSDs must not get their maps
 
-	Date osdmap.UnixMilli `cbor:"8,keyasint,omitzero"` // median of the monitors' clocks; zero from releases up to 0.5
+	Date osdmap.UnixMilli `cbor:"8,keyasint,omitzero"` // median of the monitors' clocks
 }

@@ -166,15 +166,15 @@ type Beacon struct {
 	Made    osdmap.UnixMilli `cbor:"44,keyasint,omitzero"` // creation time of that map
 	KeptPGs uint32           `cbor:"45,keyasint,omitzero"` // replicas with obsolete data whose removal is not proven
 
-	Clock osdmap.UnixMilli `cbor:"50,keyasint,omitzero"` // its wall clock; zero from releases up to 0.5
+	Clock osdmap.UnixMilli `cbor:"50,keyasint,omitzero"` // its wall clock
 
 	Orphans []Orphans `cbor:"52,keyasint,omitempty"` // objects outside any PG, for at most 100 pools
 
-	Digest uint64 `cbor:"64,keyasint,omitzero"` // digest of the map of Epoch; 0 from releases up to 0.7
+	Digest uint64 `cbor:"64,keyasint,omitzero"` // digest of the map of Epoch
 
 	MaxCopies uint32 `cbor:"70,keyasint,omitzero"` // number of PG replicas that its memory allows; 0: unknown
 
-	Volume Volume `cbor:"75,keyasint,omitzero"` // zero if unknown, and from releases up to 0.9
+	Volume Volume `cbor:"75,keyasint,omitzero"` // zero if unknown
 
 	Copied Copied `cbor:"82,keyasint,omitzero"` // zero if there is nothing new
 
@@ -339,7 +339,7 @@ type PGStat struct {
 	// OSDs on which recovery or backfill is waiting for space.
 	TooFull []osdmap.OSDID `cbor:"29,keyasint,omitempty"`
 
-	Omap      OmapCount `cbor:"30,keyasint,omitzero"` // whether OmapBytes is valid yet; releases up to 0.2 leave it 0
+	Omap      OmapCount `cbor:"30,keyasint,omitzero"` // whether OmapBytes is valid yet
 	OmapBytes uint64    `cbor:"31,keyasint,omitzero"` // length of all omap keys and values, which Bytes does not include
 
 	// Shards holds the shard number of each OSD in Acting, from 1 to k+m; 0: not assigned yet. It is empty in a
@@ -352,7 +352,7 @@ type PGStat struct {
 
 	CloneOmapBytes uint64 `cbor:"36,keyasint,omitzero"` // how many of OmapBytes belong to clones
 
-	// Members, including backfill targets, that may be missing objects. Releases up to 0.3 leave it empty.
+	// Members, including backfill targets, that may be missing objects.
 	Lacking []osdmap.OSDID `cbor:"37,keyasint,omitempty"`
 	// Number of objects that the primary was missing when it counted Objects and Bytes; 0: none, or not counted yet.
 	Missing uint64 `cbor:"38,keyasint,omitzero"`
@@ -364,16 +364,15 @@ type PGStat struct {
 	Incomplete []osdmap.Epoch `cbor:"50,keyasint,omitempty"`
 	// What holds recovery or backfill back: "clients", or the name of a setting. Empty: neither.
 	Limit string `cbor:"55,keyasint,omitempty"`
-	// As in PGInfo; zero from releases up to 0.5.
+	// As in PGInfo.
 	Born uint64 `cbor:"60,keyasint,omitzero"`
 	// The first backfill that has repeatedly ended with the wrong number of objects, if there is one.
 	Mismatch CountMismatch `cbor:"52,keyasint,omitzero"`
-	// Zero from releases up to 0.7.
+
 	Unreadable UnreadableObjects `cbor:"63,keyasint,omitzero"`
-	// The unfound objects that operators have deleted or reverted since the OSD started; zero from releases up to 0.8.
+	// The unfound objects that operators have deleted or reverted since the OSD started.
 	GivenUp uint64 `cbor:"66,keyasint,omitzero"`
-	// Estimated disk space of one replica or average shard, in bytes. Zero if the PG is empty or has not been measured,
-	// and from releases up to 0.9.
+	// Estimated disk space of one replica or average shard, in bytes. Zero if the PG is empty or has not been measured.
 	Footprint uint64 `cbor:"75,keyasint,omitzero"`
 }
 
@@ -422,7 +421,7 @@ type BeaconReply struct {
 	Auth AuthNews `cbor:"9,keyasint,omitzero"`
 	// Where to push reports; zero if the leader accepts none.
 	ReportTo ReportTo `cbor:"12,keyasint,omitzero"`
-	// The leader's clock, by which OSDs align their schedulers; zero from releases up to 0.4.
+	// The leader's clock, by which OSDs align their schedulers.
 	Now osdmap.UnixMilli `cbor:"15,keyasint,omitzero"`
 }
 

@@ -10,8 +10,7 @@ type PGPull struct {
 	Part   uint64    `cbor:"7,keyasint,omitzero"`  // number of the requested part
 	Offset uint64    `cbor:"8,keyasint,omitzero"`  // offset of the part in the object's data
 	Row    string    `cbor:"9,keyasint,omitempty"` // omap key at which the part starts
-	// Urgent asks for a small part to be sent in the data class, where it does not queue behind other pushes. Releases
-	// up to 0.5 neither set nor honor it, and accept pushes only in the bulk class.
+	// Urgent asks for a small part to be sent in the data class, where it does not queue behind other pushes.
 	Urgent bool `cbor:"10,keyasint,omitzero"`
 }
 
@@ -40,13 +39,13 @@ type PGPush struct {
 	// ordinary recovery.
 	Urgent bool `cbor:"21,keyasint,omitzero"`
 	// With Absent: the version that the replica has instead; zero: none. If Delete is also set, it is a later write that
-	// has removed the replica's copy. Releases up to 0.3 never set it.
+	// has removed the replica's copy.
 	Have PGVersion `cbor:"22,keyasint,omitzero"`
 	// With Absent: a write before the needed version that has removed the replica's copy; zero: none is known.
 	Removed PGVersion `cbor:"23,keyasint,omitzero"`
 	// With Absent, if the replica has no copy: see PGInfo.RemovalTail.
 	RemovalTail PGVersion `cbor:"30,keyasint,omitzero"`
-	// With Absent: the replica has had the needed version, and its disk has lost it. Releases up to 0.4 never set it.
+	// With Absent: the replica has had the needed version, and its disk has lost it.
 	Lost bool `cbor:"31,keyasint,omitzero"`
 	// Probe asks whether the part has arrived, and carries no content. The replica treats it as a duplicate if the part
 	// has, and otherwise replies with Resend. It is sent only to replicas that support it; see PGActivated.
@@ -66,8 +65,7 @@ type PGPushed struct {
 	Refused bool   `cbor:"10,keyasint,omitzero"`
 	NoRoom  bool   `cbor:"11,keyasint,omitzero"` // the store is too full
 	Go      uint64 `cbor:"12,keyasint,omitzero"` // attempt number, echoed from the PGPush
-	// Malformed is the reason why the push is invalid. Part is then the largest uint64, so that releases up to 0.4
-	// ignore the message.
+	// Malformed is the reason why the push is invalid. Part is then the largest uint64, which matches no part.
 	Malformed string `cbor:"19,keyasint,omitempty"`
 	Resend    bool   `cbor:"50,keyasint,omitzero"` // reply to a probe: the part has not arrived
 }
@@ -140,7 +138,7 @@ type PGReserve struct {
 	Step     Reserving `cbor:"5,keyasint"`
 	Backfill bool      `cbor:"6,keyasint,omitzero"` // for backfill rather than log-based recovery
 	Scrub    bool      `cbor:"7,keyasint,omitzero"` // for a scrub
-	// Priority is higher for a PG that is closer to losing data. It is 0 for a scrub, and from releases up to 0.4.
+	// Priority is higher for a PG that is closer to losing data. It is 0 for a scrub.
 	Priority uint8 `cbor:"8,keyasint,omitzero"`
 }
 
@@ -162,7 +160,7 @@ type PGScanned struct {
 	Upto    Cursor      `cbor:"8,keyasint,omitzero"`  // the last listed object
 	More    bool        `cbor:"9,keyasint,omitzero"`  // the batch has more objects after Upto
 	From    Cursor      `cbor:"10,keyasint,omitzero"` // start of the scanned range, echoed from the PGScan
-	// Count is set if the scan extends to the end of the PG. Releases up to 0.7 never set it.
+	// Count is set if the scan extends to the end of the PG.
 	Count PGCount `cbor:"52,keyasint,omitzero"`
 }
 

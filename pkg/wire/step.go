@@ -3,9 +3,7 @@ package wire
 // Step is one operation on an object. The steps of a request are applied in order, atomically.
 type Step struct {
 	Op StepOp `cbor:"1,keyasint"`
-	// For "is xattr" in a write: set the attribute if it is missing or void, or if the sender may not read. Releases up
-	// to 0.3 ignore this field and compare. It is not a step of its own, because an old primary rejects an unknown step
-	// before it looks for a duplicate, so a failover would leave the outcome unknown.
+	// For "is xattr" in a write: set the attribute if it is missing or void, or if the sender may not read.
 	OrSet  bool   `cbor:"6,keyasint,omitzero"`
 	Offset uint64 `cbor:"2,keyasint,omitzero"` // offset in the object, in bytes
 	// length in bytes; for a step that lists the omap, the number of keys

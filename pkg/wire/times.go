@@ -37,7 +37,7 @@ type CopyTimes struct {
 	OSD  osdmap.OSDID `cbor:"1,keyasint"`
 	Sent Micros       `cbor:"2,keyasint"` // from the arrival of the client's request until the primary sent the sub-write
 	Took Micros       `cbor:"3,keyasint"` // from sending the sub-write until the replica's reply arrived
-	// total time on the replica; 0 if it runs an older release, which reports no timings
+	// total time on the replica
 	Total  Micros `cbor:"4,keyasint,omitzero"`
 	Inbox  Micros `cbor:"5,keyasint,omitzero"`
 	Wait   Micros `cbor:"6,keyasint,omitzero"`

@@ -15,7 +15,7 @@ type Top struct {
 	Objects  []TopObject `cbor:"7,keyasint,omitempty"` // at most 20; the counts are lower bounds
 
 	// For how long the OSD's store had any request outstanding, and the sum of the times for which each one was, in
-	// microseconds. Both are zero from releases up to 0.6.
+	// microseconds.
 	DiskBusy uint64 `cbor:"8,keyasint,omitzero"`
 	DiskWait uint64 `cbor:"9,keyasint,omitzero"`
 }

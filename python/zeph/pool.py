@@ -409,7 +409,7 @@ class Pool:
         The snapshot contains every write that returned before the call, and none that starts after it. If a PG stays
         inactive, the call raises Unknown: the snapshot exists, but may include later writes to that PG.
 
-        yes: confirms the cluster's first snapshot, although it excludes recently seen clients of releases 0.1 and 0.2
+        yes: confirms the cluster's first snapshot, although a recently seen client is too old for snapshots
         """
         return _snap.create(self._records, name, yes)
 

@@ -37,7 +37,7 @@ func Upmap(a *app.App) *cobra.Command {
 	cmd.Long = "Move replicas of one PG to other OSDs. Each pair replaces an OSD that CRUSH has chosen, and the pairs together\n" +
 		"replace the PG's previous upmap. The result must satisfy the pool's rule; if a later change breaks that, the\n" +
 		"monitors remove the upmap.\n\n" +
-		"--primary opts the cluster into the feature pg_upmap_primaries, which excludes releases 0.1 and 0.2: see zeph features."
+		"--primary opts the cluster into the feature pg_upmap_primaries: see zeph features."
 	cmd.Example = "  zeph osd upmap 1.a 3 5              move the replica from osd.3 to osd.5\n" +
 		"  zeph osd upmap 1.a --rm             let CRUSH place it again\n" +
 		"  zeph osd upmap 1.a --primary 5\n" +
@@ -65,8 +65,8 @@ func modeCommand(a *app.App) *cobra.Command {
 			return a.RunChange(cmd, "balancer mode", app.Arguments{"mode": args[0], "yes": app.BoolArg(yes)})
 		})
 	cmd.Long = "Choose what is balanced. The default, upmap, evens out the data and works with clients of every release.\n" +
-		"upmap-read also evens out the primaries. It opts the cluster into the feature pg_upmap_primaries, which excludes\n" +
-		"releases 0.1 and 0.2: see zeph features."
+		"upmap-read also evens out the primaries. It opts the cluster into the feature pg_upmap_primaries:\n" +
+		"see zeph features."
 	cmd.ValidArgs = []string{"upmap", "upmap-read"}
 	return addYes(cmd, &yes)
 }

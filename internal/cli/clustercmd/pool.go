@@ -61,8 +61,7 @@ lab with three:
   zeph osd erasure-code-profile set ec21 k=2 m=1
   zeph pool create archive erasure ec21
 
-The first erasure pool opts the cluster into the feature erasure, which excludes daemons of releases 0.1 and 0.2, but
-no clients: see zeph features.`
+The first erasure pool opts the cluster into the feature erasure: see zeph features.`
 	cmd.Flags().StringVar(&args.size, "size", "", "`number` of replicas of each object (default 3; always k+m in an erasure pool)")
 	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of replicas or shards that a PG needs to serve clients (default size - size/2, but 2 for size 2; or k+1)")
 	cmd.Flags().StringVar(&args.pgNum, "pg-num", "", "`number` of placement groups (default 32)")
@@ -166,8 +165,7 @@ func poolSetCommand(a *app.App) *cobra.Command {
   nodelete, nosizechange, nopgchange, noscrub, nodeep-scrub
                        flags; true or false
 
-Changing pg_num or pgp_num, or turning the autoscaler on, opts the cluster into the feature pg_split, which excludes
-clients and daemons of releases 0.1 and 0.2: see zeph features.`
+Changing pg_num or pgp_num, or turning the autoscaler on, opts the cluster into the feature pg_split: see zeph features.`
 	cmd.ValidArgsFunction = a.CompletePools
 	whatif.AddDryRun(cmdline.AddYes(cmd, new(bool)))
 	cmd.Flags().Lookup("yes").Usage = "confirm the loss of redundancy, that older clients are excluded, or that a long read_lease_interval delays failover"

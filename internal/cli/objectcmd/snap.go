@@ -67,8 +67,8 @@ func snapCreateCommand(a *app.App) *cobra.Command {
 	cmd.Long = `Create a snapshot of a replicated pool, with all of its namespaces. No data is copied. The snapshot
 contains every write that finished before this command, and none that starts after it.
 
-The cluster's first snapshot permanently excludes clients and daemons of releases 0.1 and 0.2. If such a
-client was seen recently, the command asks for confirmation.`
+The cluster's first snapshot asks for confirmation if a client that is too old for snapshots was seen
+recently: see zeph features.`
 	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that older clients are excluded")
 	cmd.ValidArgsFunction = a.CompletePools
 	return cmd

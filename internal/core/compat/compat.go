@@ -15,8 +15,7 @@ import (
 
 // Check returns an error if a peer is missing a required feature. Daemon features do not apply to clients.
 //
-// The error code is Denied because every release treats that code as permanent. Release 0.1 does not recognize
-// NoAccess, and would retry until it timed out.
+// The error code is Denied because every release treats that code as permanent.
 func Check(peer wire.Entity, lacks, required osdmap.Features) *wire.Error {
 	missing := lacks & required
 	if peer.Kind() == wire.Client {

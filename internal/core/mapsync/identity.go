@@ -12,7 +12,7 @@ import (
 // The creation time alone is no proof, because monitors that were restored from a copy can repeat it.
 type Identity struct {
 	Made   osdmap.UnixMilli // creation time
-	Digest uint64           // see osdmap.Map.Digest; releases up to 0.7 do not send it
+	Digest uint64           // see osdmap.Map.Digest
 }
 
 // Identify returns the identity of a map.

@@ -15,7 +15,7 @@ import (
 )
 
 // A pool's autoscale mode is stored as a config setting of the pseudo-daemon "pool.ID" rather than in the osdmap, so
-// that older clients are unaffected. Monitors running older releases preserve it like any other setting.
+// that older clients are unaffected.
 const (
 	autoscaleKey = "pg_autoscale_mode"
 	poolTarget   = "pool."

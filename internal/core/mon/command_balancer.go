@@ -10,9 +10,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// The balancer's on/off state and mode are replicated as settings for the pseudo-daemon balancerTarget. As a result,
-// monitors of older releases preserve them, and because "config set" does not accept that target, it cannot be used to
-// bypass the checks in the balancer commands.
+// The balancer's on/off state and mode are replicated as settings for the pseudo-daemon balancerTarget. Because
+// "config set" does not accept that target, it cannot be used to bypass the checks in the balancer commands.
 const (
 	balancerTarget = "balancer"
 	balancerOn     = "balancer_active"

@@ -94,12 +94,8 @@ func poolCreate(v *view, d *draft, a args) (outcome, error) {
 	text := fmt.Sprintf("pool %s was created: %s, min_size %d, %s, rule %s",
 		name, described.SizeText(), p.MinSize, units.CountText(int(p.PGNum), "PG"), described.Rule)
 	if kind == osdmap.Erasure {
-		optIn, err := v.require(d, osdmap.FeatureErasure, a)
-		if err != nil {
+		if _, err := v.require(d, osdmap.FeatureErasure, a); err != nil { // it excludes no client, so there is no notice
 			return outcome{}, err
-		}
-		if optIn != "" {
-			text += "; " + optIn
 		}
 	}
 	if mode := a.text(autoscaleKey); mode != "" && mode != "off" {

@@ -13,8 +13,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// An erasure code profile is stored as a setting of the pseudo-daemon "profile.NAME". Older monitors preserve it like
-// any other setting, so defining a profile does not rule out a downgrade; only creating a pool from it does.
+// An erasure code profile is stored as a setting of the pseudo-daemon "profile.NAME".
 const (
 	profileKey    = "erasure_code_profile"
 	profileTarget = "profile."

@@ -20,7 +20,7 @@ import (
 //	state's time   2030  2040  2040  2041
 //	lead              0     0    10    10
 //
-// The leads are an ordinary setting, so monitors of older releases compute the same state from the same log.
+// The leads are stored as an ordinary setting.
 
 const (
 	leadsKey  = "leads" // a key of historyTarget

@@ -1,6 +1,7 @@
 package mon
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -50,7 +51,8 @@ func required(m *osdmap.Map, config []configEdit) osdmap.Features {
 
 // require enables a feature for the cluster, unless it is already in use. It fails if a daemon does not support the
 // feature. It also fails if enabling the feature would lock out a recently seen client, unless the command was
-// confirmed with the "yes" argument. It returns a notice to include in the command's reply, or "" if nothing changed.
+// confirmed with the "yes" argument. It returns a notice for the command's reply if it excludes such a client, or in a
+// dry run of a client feature, and "" otherwise.
 func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 	if d.requires()&f != 0 {
 		return "", nil
@@ -58,16 +60,11 @@ func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 	if err := checkDaemons(v.Daemons(d.m), f); err != nil {
 		return "", err
 	}
-	text := fmt.Sprintf("the cluster requires the feature %v from now on, which excludes ", f)
-	if a.isTrue(dryRun) {
-		text = fmt.Sprintf("the cluster would require the feature %v, which excludes ", f)
-	}
 	if f.Client() == 0 {
 		value := strconv.FormatUint(uint64(f), 16)
 		d.config = append(slices.Clip(d.config), configEdit{Who: featureTarget, Name: f.String(), Value: value})
-		return text + "daemons of releases 0.1 and 0.2", nil
+		return "", nil
 	}
-	text += "clients and daemons of releases 0.1 and 0.2"
 	var excluded []string
 	for _, c := range v.oldClients() {
 		if c.Features&f == 0 {
@@ -75,15 +72,26 @@ func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 			excluded = append(excluded, describePeer(c, ago))
 		}
 	}
-	if len(excluded) > 0 && !a.isTrue("yes") && !a.isTrue(dryRun) {
+	var notice string
+	switch {
+	case a.isTrue(dryRun):
+		notice = fmt.Sprintf("the cluster would require the feature %v", f)
+	case len(excluded) == 0:
+	case a.isTrue("yes"):
+		notice = nowRequires(f)
+	default:
 		return "", &wire.Error{Code: wire.Denied, Confirm: true, Text: fmt.Sprintf(
-			"this needs the feature %v, which would permanently exclude clients of releases 0.1 and 0.2, including %s; "+
+			"this needs the feature %v, which would permanently exclude older clients, including %s; "+
 				"upgrade them first, or confirm with --yes", f, listPeers(excluded))}
 	}
 	if len(excluded) > 0 {
-		text += ", including " + listPeers(excluded)
+		notice += ", which excludes " + listPeers(excluded)
 	}
-	return text, d.edit(func(c *osdmap.Change) { c.Require |= f })
+	return notice, d.edit(func(c *osdmap.Change) { c.Require |= f })
+}
+
+func nowRequires(f osdmap.Features) string {
+	return fmt.Sprintf("the cluster requires the feature %v from now on", f)
 }
 
 func (v *view) oldClients() []softstate.Peer {
@@ -151,11 +159,11 @@ func enableFeature(v *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	text, err := v.require(d, f, a)
-	if text == "" {
-		return outcome{text: fmt.Sprintf("the cluster already requires the feature %v", f), unchanged: true}, err
+	if d.requires()&f != 0 {
+		return outcome{text: fmt.Sprintf("the cluster already requires the feature %v", f), unchanged: true}, nil
 	}
-	return outcome{text: text}, err
+	notice, err := v.require(d, f, a)
+	return outcome{text: cmp.Or(notice, nowRequires(f))}, err
 }
 
 // rejectOld rejects a request whose sender is missing a feature that the cluster requires, and reports whether it did.

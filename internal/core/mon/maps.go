@@ -95,7 +95,7 @@ func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, 
 	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch():
 		return new(mapsync.Server).Answer(plainMaps{st, st.base.Epoch()}, ask)
 	}
-	// use NoAccess because release 0.2 logs errors with this code
+	// use NoAccess because an old OSD logs errors with this code
 	return nil, nil, wire.NoAccess.Errorf("%s", rejection.Text)
 }
 

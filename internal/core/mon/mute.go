@@ -13,8 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Health mutes are replicated as settings for the pseudo-daemon muteTarget, so that monitors of an older release
-// preserve them even though they do not support mutes.
+// Health mutes are replicated as settings for the pseudo-daemon muteTarget.
 
 const muteTarget = "health"
 

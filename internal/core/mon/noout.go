@@ -9,7 +9,7 @@ import (
 )
 
 // Per-OSD and per-bucket noout flags are replicated as settings for the pseudo-daemon noOutTarget, each named after its
-// CRUSH item. Monitors of an older release therefore preserve the flags, and clients never see them in a map.
+// CRUSH item, so clients never see them in a map.
 
 const noOutTarget = "noout"
 

@@ -25,9 +25,6 @@ func (s *State) orphans() map[osdmap.OSDID]softstate.OrphanRecord {
 
 // noteOrphans updates an OSD's record if its beacon differs from it.
 func (l *leader) noteOrphans(b *wire.Beacon) {
-	if len(b.Orphans) == 0 && b.Digest == 0 { // releases up to 0.7 do not look for orphans
-		return
-	}
 	o, _ := l.c.st.m.OSD(b.OSD)
 	old, pools := l.view().Orphans[b.OSD], b.Orphans[:min(len(b.Orphans), maxOrphanedPools)]
 	if slices.Equal(old.Pools, pools) && (len(pools) == 0 || old.Store == o.Store.String()) {

@@ -91,9 +91,8 @@ const (
 	farBehind      = 1000
 )
 
-// nextModified returns the creation time of the next map. Creation times never go back, but releases up to 0.7 have
-// nothing else to tell one history from another, so they must not stall while the clock is behind: the clock's last
-// digits then decide the step.
+// nextModified returns the creation time of the next map. Creation times never go back, but they also tell one
+// history from another, so they must not stall while the clock is behind: the clock's last digits then decide the step.
 func (s *State) nextModified(now, spread osdmap.UnixMilli) osdmap.UnixMilli {
 	t := max(s.time, now)
 	if s.m != nil {

@@ -17,7 +17,7 @@ import (
 const maxStoredReason = 4 << 10
 
 // rejectionKey returns the key under which a request's rejection is stored. It differs from the request's own key,
-// because monitors of release 0.7 and older would replay anything under that as a success.
+// because anything that is stored under that counts as a success.
 func rejectionKey(request wire.Asker) wire.Asker {
 	return wire.Asker{GID: ^request.GID, Request: ^request.Request}
 }

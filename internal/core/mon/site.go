@@ -13,7 +13,7 @@ import (
 
 // The monitors record the machine on which each OSD boots. This lets them distinguish a disk that has moved from a
 // CRUSH location that an operator chose. Like the fitted weights, the records are stored as settings of a
-// pseudo-daemon, so that monitors of older releases preserve them.
+// pseudo-daemon.
 
 const siteTarget = "site"
 

@@ -11,7 +11,7 @@ import (
 
 // The monitors record each OSD's CRUSH weight whenever it matches the OSD's capacity. This lets them distinguish a disk
 // that has changed size from a weight that an operator chose. The records are stored as settings of the pseudo-daemon
-// fittedTarget, so that monitors of older releases preserve them.
+// fittedTarget.
 
 const fittedTarget = "weight"
 

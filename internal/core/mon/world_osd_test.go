@@ -35,7 +35,7 @@ type fakeOSD struct {
 	refused    []wire.Refusal // reported in the next beacon
 	proof      string         // see world.proof
 	term       uint64
-	orphans    *uint64 // objects outside any PG; nil for a release that does not look for them
+	orphans    uint64 // objects outside any PG
 }
 
 func (w *world) osd(name string) *fakeOSD {
@@ -155,7 +155,7 @@ func (w *world) osdCommand(verb string, plain []string, opts options) error {
 		o := w.osd(plain[0])
 		o.config = opts.number("config", o.config)
 		if _, ok := opts["orphans"]; ok {
-			o.orphans = new(opts.number("orphans", 0))
+			o.orphans = opts.number("orphans", 0)
 		}
 		w.beacon(o, "beacon", opts)
 	default:
@@ -166,7 +166,7 @@ func (w *world) osdCommand(verb string, plain []string, opts options) error {
 }
 
 func (w *world) boot(o *fakeOSD, opts options) {
-	o.proof, o.orphans = opts["proof"], nil
+	o.proof, o.orphans = opts["proof"], opts.number("orphans", 0)
 	notes := slices.Clone(o.gids)
 	gid := wire.GID(opts.number("gid", uint64(o.id)*10+uint64(len(o.gids))+1))
 	if v, ok := opts["notes"]; ok {
@@ -241,11 +241,8 @@ func (w *world) beacon(o *fakeOSD, what string, opts options) {
 	if n := w.mons[w.leader]; n != nil && n.state.(*State).m != nil {
 		st := n.state.(*State)
 		w.fill(b, st)
-		if o.orphans != nil {
-			b.Epoch, b.Made, b.Digest = st.Epoch(), st.m.Modified(), st.digestAt(st.Epoch())
-			if *o.orphans > 0 {
-				b.Orphans = []wire.Orphans{{Pool: 1, Objects: *o.orphans}}
-			}
+		if o.orphans > 0 {
+			b.Orphans = []wire.Orphans{{Pool: 1, Objects: o.orphans}}
 		}
 	}
 	w.sendOSD(o, what, opts, wire.TypeBeacon, b)

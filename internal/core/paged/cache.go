@@ -46,8 +46,8 @@ type key struct {
 
 // entry is one client's claim to a result.
 type entry struct {
-	result  *result // nil if the entry only records that the client has asked for a result that is gone
-	readers int     // first pages sent minus last pages sent
+	result  *result
+	readers int // first pages sent minus last pages sent
 	usedAt  time.Duration
 }
 
@@ -86,9 +86,11 @@ func (c *Cache) First(now time.Duration, client core.Peer, cmd *wire.Command, js
 		c.bytes += len(json)
 	}
 	k := c.keyFor(client, cmd, r)
-	e := c.entry(k)
-	if e.result == nil {
-		e.result = r
+	e := c.entries[k]
+	if e == nil {
+		e = &entry{result: r}
+		c.entries[k] = e
+		c.bytes += k.bytes()
 		r.entries++
 	}
 	e.readers++
@@ -100,7 +102,7 @@ func (c *Cache) First(now time.Duration, client core.Peer, cmd *wire.Command, js
 func (c *Cache) keyFor(client core.Peer, cmd *wire.Command, r *result) key {
 	k := key{client: client, command: identity(cmd)}
 	for n := uint64(binary.BigEndian.Uint32(r.hash[8:])); ; n++ {
-		k.first = 1 + n%(PageBytes-1) // never a full page, which is what an older daemon sends
+		k.first = 1 + n%(PageBytes-1) // never 0 or a full page
 		if e := c.entries[k]; e == nil || e.result == r {
 			return k
 		}
@@ -116,26 +118,14 @@ func (c *Cache) Later(now time.Duration, client core.Peer, cmd *wire.Command) (P
 	}
 	k := key{client, identity(cmd), offset % PageBytes}
 	e := c.entries[k]
-	if e == nil || e.result == nil {
-		return Page{}, c.gone(now, k, cmd)
+	if e == nil {
+		return Page{}, wire.Overtaken.Errorf("%s: the rest of this reply is no longer available; repeat the command", cmd.Name)
 	}
 	e.usedAt = now
 	if offset+PageBytes >= uint64(len(e.result.json)) {
 		e.readers = max(0, e.readers-1) // the entry stays while there is room, in case this reply is lost
 	}
 	return e.result.page(offset, PageBytes), nil
-}
-
-// gone returns the error for a page whose result is not cached. After Overtaken, the clients of release 0.11 and older
-// ask for the same page until they time out. They get Expired the second time, which makes them fail at once.
-func (c *Cache) gone(now time.Duration, k key, cmd *wire.Command) *wire.Error {
-	code := wire.Overtaken
-	if c.entries[k] != nil {
-		code = wire.Expired
-	} else if c.bytes < c.limit {
-		c.entry(k).usedAt = now
-	}
-	return code.Errorf("%s: the rest of this reply is no longer available; repeat the command", cmd.Name)
 }
 
 // Expire drops the results that no client has asked for in a long time.
@@ -155,15 +145,6 @@ func (c *Cache) makeRoom(now time.Duration) bool {
 	return c.bytes < c.limit
 }
 
-// entry returns the entry with a key, and creates it if necessary.
-func (c *Cache) entry(k key) *entry {
-	if c.entries[k] == nil {
-		c.entries[k] = new(entry)
-		c.bytes += k.bytes()
-	}
-	return c.entries[k]
-}
-
 func (c *Cache) drop(isUnwanted func(*entry) bool) {
 	for k, e := range c.entries {
 		if isUnwanted(e) {
@@ -174,11 +155,8 @@ func (c *Cache) drop(isUnwanted func(*entry) bool) {
 	}
 }
 
-// release removes a reference to a result, which may be nil.
+// release removes a reference to a result.
 func (c *Cache) release(r *result) {
-	if r == nil {
-		return
-	}
 	r.entries--
 	if r.entries == 0 {
 		delete(c.results, r.hash)

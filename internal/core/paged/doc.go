@@ -8,10 +8,10 @@
 //	                          ◀──         the next PageBytes
 //	pg ls offset=n+PageBytes  ──▶         …
 //
-// A client may run the same command twice at once, and the clients of release 0.11 and older identify a result only by
-// their offset. The length n of the first page is therefore derived from the result's hash. All other pages but the
-// last are full, so every offset that the client sends, modulo PageBytes, is n. Two results can have the same n only if
-// the first has left the cache, once in half a million times, and newer clients catch that with the checksum.
+// A client may run the same command twice at once, and its request identifies a result only by the offset. The length n
+// of the first page is therefore derived from the result's hash. All other pages but the last are full, so every offset
+// that the client sends, modulo PageBytes, is n. Two results can have the same n only if the first has left the cache,
+// once in half a million times, and the client catches that with the checksum.
 package paged
 
 // PageBytes is the maximum length of a page.

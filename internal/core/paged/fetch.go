@@ -53,7 +53,8 @@ func (f *Fetch) Add(body any, bulk []byte, err error) (isComplete bool, _ error)
 	return false, fmt.Errorf("%w: a page belongs to another reply", ErrGone)
 }
 
-// IsGone reports whether the request for a later page has failed because the daemon does not have the result.
+// IsGone reports whether the request for a later page has failed because the daemon does not have the result. A
+// daemon of release 0.13 replies with Expired if it is asked for that page again.
 func IsGone(err error) bool {
 	e, ok := errors.AsType[*wire.Error](err)
 	return ok && (e.Code == wire.Overtaken || e.Code == wire.Expired)

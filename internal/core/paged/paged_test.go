@@ -121,10 +121,8 @@ func TestChangeOfLeader(t *testing.T) {
 	first.start(t, NewCache(1<<30), 0)
 	c := NewCache(1 << 30)
 	second.start(t, c, 0)
-	for _, want := range []wire.Code{wire.Overtaken, wire.Expired} { // the second stops the retries of old clients
-		if _, err := first.request(c, 0); err == nil || err.Code != want {
-			t.Errorf("error %v, want %v", err, want)
-		}
+	if _, err := first.request(c, 0); err == nil || err.Code != wire.Overtaken {
+		t.Errorf("error %v, want %v", err, wire.Overtaken)
 	}
 	if err := second.finish(c, 0); err != nil {
 		t.Error(err)
@@ -135,7 +133,7 @@ func TestFirstPagesOfOneCommandDiffer(t *testing.T) {
 	c, cmd := NewCache(1<<30), &wire.Command{Name: "pg ls"}
 	a, b := new(result), new(result) // their hashes call for the same length
 	taken := c.keyFor(core.Peer{}, cmd, a)
-	c.entry(taken).result = a
+	c.entries[taken] = &entry{result: a}
 	if c.keyFor(core.Peer{}, cmd, a) != taken || c.keyFor(core.Peer{}, cmd, b) == taken {
 		t.Error("a result must keep its key, and share it with no other")
 	}

@@ -18,21 +18,16 @@ func (c *localReplica) isLast() bool {
 	return c.span().Has(store.Key{Pool: c.cfg.PG.Pool, Hash: ^uint32(0)})
 }
 
-// noteOlderRelease records that a release up to 0.7 has stored this replica, or is its primary.
-func (c *localReplica) noteOlderRelease(hasEvidence bool) {
-	audit := wire.AuditDone
-	switch {
-	case c.isLast() && (c.cfg.ARM64 || hasEvidence):
-		audit = wire.AuditSuspect
-	case c.isLast() || c.cfg.ARM64 || hasEvidence: // the PG may have been split off the last one
-		audit = wire.AuditDue
-	}
-	c.info.Audit = max(c.info.Audit, audit)
-}
-
-// noteOlderImage is called for an image that a release up to 0.7 has stored.
+// noteOlderImage decides whether a replica that a release up to 0.7 has stored needs an audit.
 func (c *localReplica) noteOlderImage(img *Image) {
-	c.noteOlderRelease(img.mislisted)
+	switch {
+	case c.isLast() && (c.cfg.ARM64 || img.mislisted):
+		c.info.Audit = wire.AuditSuspect
+	case c.isLast() || c.cfg.ARM64 || img.mislisted: // the PG may have been split off the last one
+		c.info.Audit = wire.AuditDue
+	default:
+		c.info.Audit = wire.AuditDone
+	}
 	if c.info.Audit == wire.AuditSuspect {
 		c.info.BeingRemoved = false // the replica announces itself again, so it is audited before it is removed
 	}
@@ -62,25 +57,6 @@ func (img *Image) expectedObjects() map[store.Key]bool {
 		delete(live, keyIn(img.PG.Pool, m.Object))
 	}
 	return live
-}
-
-// notePrimary records whether the primary that activates this replica runs a release up to 0.7.
-func (rr *recoveryReplica) notePrimary(info *wire.PGInfo) {
-	rr.olderPrimary = info.Audit == wire.AuditUnknown
-	if rr.olderPrimary && rr.own.isLast() {
-		rr.own.noteOlderRelease(false)
-	}
-}
-
-// distrustsScan reports whether a target must reject a backfill batch from a primary of a release up to 0.7, which
-// could delete the target's objects and then declare it complete.
-func (rr *recoveryReplica) distrustsScan(s *wire.PGScan) bool {
-	if !rr.olderPrimary || !rr.own.isLast() {
-		return false
-	}
-	claimsEmpty := s.End && s.To.Name == ""
-	isWrong := claimsEmpty && len(liveObjects(rr.own.span(), rr.own.log.entries)) > 0
-	return isWrong || rr.own.info.Audit == wire.AuditSuspect
 }
 
 // needsAudit reports whether a peer's replica is waiting for an audit.

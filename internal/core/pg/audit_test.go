@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// This file lets scripts imitate release 0.7 on arm64.
+// This file lets scripts imitate what release 0.7 left behind on arm64.
 
 // blindReader lists no objects.
 type blindReader struct{ store.Reader }
@@ -28,20 +28,4 @@ func (w *world) storeAs07(o *testOSD, options []string) {
 	var t store.Txn
 	t.SetInfo(thePG, wire.AppendBody(nil, &info))
 	mustStore(w.t, o.store, &t)
-}
-
-// speakAs07 removes the fields that release 0.7 does not send.
-func speakAs07(body any) {
-	switch b := body.(type) {
-	case *wire.PGActivate:
-		b.Info.Audit = wire.AuditUnknown
-	case *wire.PGNotify:
-		b.Info.Audit = wire.AuditUnknown
-	case *wire.PGHistory:
-		b.Audited = false
-	case *wire.PGRemove:
-		b.Audited = false
-	case *wire.PGScanned:
-		b.Count = wire.PGCount{}
-	}
 }

@@ -12,11 +12,7 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 	}
 	reply := &wire.PGScanned{Batch: s.Batch, From: s.From}
 	sendReply := func() { rr.host.send(rr.iv.Primary, wire.Data, wire.TypePGScanned, s.Round, reply, nil) }
-	isDistrusted := rr.distrustsScan(s)
-	if isDistrusted { // an older primary understands no reason other than a lack of space
-		rr.host.logWarn("pg rejects a backfill that could lose objects: upgrade the primary", "osd", rr.iv.Primary)
-	}
-	if isDistrusted || rr.host.isTooFullFor(0, false) {
+	if rr.host.isTooFullFor(0, false) {
 		reply.NoRoom = true
 		sendReply()
 		return

@@ -83,8 +83,6 @@ func (w *world) command(name string, args []string) {
 		w.setBudget(w.ids(args[0]), args[1])
 	case "stored07":
 		w.storeAs07(w.osd(args[0]), args[1:])
-	case "speaks07":
-		w.osd(args[0]).speaks07 = args[1] == "on"
 	case "erase":
 		w.osd(args[0]).erased = true
 	case "pause", "resume":

@@ -54,10 +54,6 @@ func (erasureCoded) readPart(r store.Reader, k store.Key, need wire.PGVersion, a
 	return got
 }
 
-// doubtfulPartBytes is the part size for pushing an object whose last write may still be undone. It is as large as a
-// message allows, because a replica of release 0.3 can undo only a single-part push (23.19).
-const doubtfulPartBytes = store.MaxWrite - 2*store.MaxPageBytes
-
 // preparePart fetches the data for the part whose metadata is in p.
 func (rec *erasureRecovery) preparePart(tr *transfer, p *wire.PGPush, bulk []byte, then func(data []byte)) {
 	if p.Absent || p.Damaged {
@@ -70,9 +66,6 @@ func (rec *erasureRecovery) preparePart(tr *transfer, p *wire.PGPush, bulk []byt
 	}
 	if tr.partBytes == 0 { // fixed for the transfer, because a part must be the same when it is sent again
 		tr.partBytes = rec.settings.PushBytes / code.K
-		if rec.group.inDoubt && !rec.own.isSettled(tr.need) {
-			tr.partBytes = doubtfulPartBytes
-		}
 	}
 	columns := erasure.Range{From: p.Offset, To: p.Offset + wholeBlocks(p.Offset, tr.partBytes)}
 	columns = code.Clip(columns, int(shard), p.Size)

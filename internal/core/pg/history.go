@@ -55,7 +55,7 @@ func (hi *history) proceed(clean bool) {
 // isKnownTo reports whether a member has stored the current history.
 func (hi *history) isKnownTo(q *peer) bool {
 	h := &q.historyAcked
-	hasTrimmed := q.logShare == 0 || h.Trim.Compare(hi.group.trimmed) >= 0 // older releases trim with the next write
+	hasTrimmed := q.logShare == 0 || h.Trim.Compare(hi.group.trimmed) >= 0 // without a budget, trimming can wait
 	return h.HistoryLES >= hi.own.info.HistoryLES && h.LEC >= hi.own.info.LEC && h.Cleared >= hi.own.info.Cleared &&
 		h.Scrubbed >= hi.own.info.Scrubbed && h.DeepScrubbed >= hi.own.info.DeepScrubbed &&
 		h.Settled.Compare(hi.group.settled) >= 0 && hasTrimmed

@@ -31,7 +31,7 @@ type listed struct {
 	reply   *wire.ListReply
 	keys    []store.Key // the head or clone behind each object of the reply
 	corrupt []store.Key // objects whose records do not match their checksums
-	hidden  *store.Key  // an object with a corrupt key, which older clients might silently skip
+	hidden  *store.Key  // an object with a corrupt key, which a listing must not skip silently
 }
 
 // listedBytes is the approximate memory of an object in a page, without its name.

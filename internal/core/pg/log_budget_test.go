@@ -82,15 +82,14 @@ func TestLongActivationWaitsForTheDisk(t *testing.T) {
 	w.wantOutput("compare", "3 equal copies: 1 objects")
 }
 
-// TestBudgetSparesUnauditedReplica lets an OSD return that still runs release 0.7, and has the last copies of two
-// objects. No audit consults it until it is upgraded, so a backfill would delete them.
+// TestBudgetSparesUnauditedReplica lets an OSD return whose replica release 0.7 has stored, and which has the last copies
+// of two objects. A backfill would delete them.
 func TestBudgetSparesUnauditedReplica(t *testing.T) {
 	t.Parallel()
 	w := scheduledWorld(t, "log=2 degraded=100 dups=50")
 	w.doAll("load c1 2", "probes c1 4", "wait 2s", "stop 2", "map goodbye 2", "disk 0 empties", "disk 1 empties")
-	w.doAll("keys c1 a 1", "probes c1 40", "speaks07 2 on", "start 2", "hold 2>0 pg notify", "map up 2")
-	w.doAll("budget 0,1 9000", "release 2>0 pg notify", "until clean")
-	w.doAll("stop 2", "map goodbye 2", "stored07 2 arm64", "speaks07 2 off", "start 2", "map up 2", "wait 2s", "until clean")
+	w.doAll("keys c1 a 1", "probes c1 40", "stored07 2 arm64", "start 2", "hold 2>0 pg notify", "map up 2")
+	w.doAll("budget 0,1 9000", "release 2>0 pg notify", "wait 2s", "until clean")
 	w.wantOutput("compare", "3 equal copies: 3 objects")
 }
 

@@ -274,8 +274,8 @@ func corruptHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }
 
-// PGMissing.Have means different things, depending on how it compares with Need. Stored missing sets and older releases
-// depend on that encoding, so only the next three functions read it.
+// PGMissing.Have means different things, depending on how it compares with Need. Stored missing sets depend on that
+// encoding, so only the next three functions read it.
 
 // priorIn returns the version that a missing set names as the one before need, or zero.
 func priorIn(s *missing, k store.Key, need wire.PGVersion) wire.PGVersion {

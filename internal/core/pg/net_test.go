@@ -108,9 +108,6 @@ func (n *network) send(o *testOSD, s core.Send, call *core.Call) {
 		n.w.t.Fatalf("to %v", s.To.Entity)
 	}
 	m := &message{from: o.id, to: id, fromGID: o.gid, toGID: s.To.GID, class: s.Class, typ: s.Type, epoch: s.Epoch, body: copied(s.Body), bulk: s.Bulk, call: call}
-	if o.speaks07 {
-		speakAs07(m.body)
-	}
 	if o.erased {
 		eraseRemovals(m.body)
 	}

@@ -298,9 +298,8 @@ func (p *peering) isBehind(info *wire.PGInfo, degraded uint64, head wire.PGVersi
 }
 
 // becomeTarget marks the primary's own replica as incomplete (a backfill target) if it is in the up set but too far
-// behind to be in the desired acting set. The mark is needed because the next primary may run release 0.2 or older.
-// Such a primary hands the PG back to the first OSD of the up set unless that OSD is incomplete, so without the mark
-// the two OSDs would pass the PG back and forth forever (5.13).
+// behind to be in the desired acting set. With that mark, the next primary cannot come to another decision, and
+// hand the PG straight back (5.13).
 func (p *peering) becomeTarget(want []osdmap.OSDID, auth candidate) {
 	self := p.cfg.OSD
 	if p.own.info.Incomplete || !p.iv.isUp(self) || slices.Contains(want, self) || p.cost(self, auth) == 0 {

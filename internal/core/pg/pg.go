@@ -210,7 +210,7 @@ func (pg *PG) handlePeerMessage(r core.Received) {
 		pg.pri.handle(from, r, head.Round)
 	case pg.rep == nil || from != pg.iv.Primary: // replicas accept messages only from the primary
 	case !pg.rep.backend.enterRound(head.Round):
-	case isRemove && !remove.Audited && pg.own.info.Audit == wire.AuditSuspect: // wait for a newer primary (10.21)
+	case isRemove && !remove.Audited && pg.own.info.Audit == wire.AuditSuspect: // wait for an audit that covers it (10.21)
 	case isRemove:
 		pg.handleRemove()
 	default:

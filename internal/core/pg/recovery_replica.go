@@ -15,8 +15,6 @@ type recoveryReplica struct {
 	batch    uint64                  // number of the current backfill batch
 	incoming map[store.Key]*incoming // objects that are being pushed to this replica
 	pulls    map[wire.PGPull]bool    // pulls whose part is being read
-
-	olderPrimary bool // the primary runs a release up to 0.7
 }
 
 // incoming is an object that is being pushed to this replica.

@@ -205,7 +205,6 @@ func (rep *replica) activateInTurn(from core.Peer, a *wire.PGActivate) {
 // activate merges the log of a complete activation, and acknowledges it.
 func (rep *replica) activate(from core.Peer, a *wire.PGActivate) {
 	var t store.Txn
-	rep.recovery.notePrimary(&a.Info)
 	rep.own.mergeHistory(&a.Info)
 	rep.own.noteWhole()
 	rep.own.disjoint = !rep.own.backend.activate(&t, a)

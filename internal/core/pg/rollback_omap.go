@@ -18,8 +18,7 @@ import (
 
 const (
 	attrRestoring = "zeph.rollback" // holds a restoreMark as JSON; clients cannot set it
-	// An OSD of release 0.3 does not know the mark. Should it become the primary, the unknown value of this attribute
-	// makes the client libraries reject the object (docs/reference/striping.md).
+	// A marked object also has a kind that the client libraries reject (docs/reference/striping.md).
 	attrKind      = "zeph.kind"
 	kindRestoring = "rollback in progress"
 

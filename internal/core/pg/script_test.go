@@ -69,7 +69,6 @@ import (
 //	blind 0,1 on|off     makes the listings of these OSDs' stores empty
 //	budget 0,1 BYTES     gives these OSDs a budget for their logs
 //	stored07 0 [arm64]   makes the stopped osd.0's replica look as if release 0.7 had stored it
-//	speaks07 0 on|off    omits object counts and audits from osd.0's messages, as release 0.7 does
 //	erase 0              makes osd.0 report no tombstones and no WholeAt, as after an upgrade from release 0.3
 //
 // The network (0>1 is one direction, 0-1 both; * is any OSD; a type selects messages: "hold 0>1 pg activated"):

@@ -8,7 +8,7 @@ import (
 
 // omapUsage tracks the total size of a PG's omaps on its primary. The total is neither stored nor replicated: the
 // primary first measures every omap in an incremental scan, and afterwards remeasures only the omaps that change.
-// A size in the object's record would look like corruption to release 0.2, and one stored elsewhere would go stale.
+// Stored object records have no field for that size, and a size that is stored elsewhere would go stale.
 type omapUsage struct {
 	bytes    uint64               // total of all values in the sizes map
 	ofClones uint64               // the part of bytes that belongs to clones

@@ -44,7 +44,7 @@ func (c *localReplica) testify(k store.Key, need wire.PGVersion, got *partRead, 
 	shouldHaveIt := isUpToDate && isLostBetween(later(p.Have, p.Removed), need, c.info.LastUpdate)
 	hasNoticedLoss := isMissing && hasHadNeeded(m) && !m.Unchecked
 	p.Lost = shouldHaveIt || hasNoticedLoss
-	if p.Removed.Compare(need) > 0 { // release 0.4 expects a divergent removal in these fields
+	if p.Removed.Compare(need) > 0 { // a divergent removal travels in other fields; see testimonyIn
 		p.Have, p.Delete, p.Removed = p.Removed, true, wire.PGVersion{}
 	}
 }
@@ -65,7 +65,7 @@ func testimonyIn(p *wire.PGPush, q *peer) fallback.Testimony {
 		return faultyTestimony
 	case !p.Have.IsZero() && !p.Delete:
 		return fallback.Testimony{Kind: fallback.Has, Version: p.Have, Faulty: p.Lost}
-	case q != nil && q.info == nil: // it has not replied in this interval, so its release is unknown
+	case q != nil && q.info == nil: // it has not described its replica in this interval
 		return fallback.Testimony{Kind: fallback.Unknown}
 	case p.Delete: // a tombstone that is newer than the needed version
 		return fallback.Testimony{Kind: fallback.Absent, Version: p.Have, Faulty: p.Lost}

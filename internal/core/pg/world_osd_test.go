@@ -52,7 +52,6 @@ type testOSD struct {
 	wantScrub         []ReservationGranted
 	blind             bool // its listings are empty
 	arm64             bool // see Config.ARM64
-	speaks07          bool // see speakAs07
 }
 
 func (w *world) makePG(o *testOSD) { o.pg = New(w.config(o)) }

@@ -15,7 +15,7 @@ type Record struct {
 	Log    []Entry `json:"log"`    // the end of the log, oldest first
 	Events []Event `json:"events"` // of elections and of each term's first entry, ordered by Seq
 	// Ages holds how many milliseconds ago each of Events first happened, by Seq. It omits the events from before the
-	// machine was last suspended or its clock was set, and is missing up to release 0.11.
+	// machine was last suspended or its clock was set.
 	Ages map[uint64]int64 `json:"ages_ms,omitempty"`
 }
 

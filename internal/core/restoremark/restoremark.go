@@ -4,8 +4,8 @@
 //	restoring:ID[,from=POOL_ID][,s3]
 //	restored-in-part:ID[,from=POOL_ID]
 //
-// Creating a pool sets the marker atomically, so a repeated restore can prove that the pool is its own. Release 0.5
-// writes no suffixes.
+// Creating a pool sets the marker atomically, so a repeated restore can prove that the pool is its own. A marker that
+// release 0.5 stored has no suffixes.
 package restoremark
 
 import (

@@ -50,12 +50,11 @@ func (d deviceLogin) reply(delay time.Duration) *wire.TicketReply {
 	return &wire.TicketReply{Device: state.Encode(), Every: wire.Millis(every.Milliseconds())}
 }
 
-// parseDevice parses the device login state that deviceLogin.reply encoded and the client sent back. State encoded by a
-// monitor running release 0.2 has no interval or failure count.
+// parseDevice parses the device login state that deviceLogin.reply encoded and the client sent back.
 func parseDevice(text string) (deviceLogin, error) {
 	v, err := url.ParseQuery(text)
-	interval, badInterval := time.ParseDuration(cmp.Or(v.Get("every"), pollTime.String()))
-	failures, badCount := strconv.ParseUint(cmp.Or(v.Get("failures"), "0"), 10, 8)
+	interval, badInterval := time.ParseDuration(v.Get("every"))
+	failures, badCount := strconv.ParseUint(v.Get("failures"), 10, 8)
 	d := deviceLogin{
 		from: Trust{v.Get("iss"), v.Get("aud")}, code: v.Get("code"),
 		interval: min(max(interval, time.Second), maxInterval), failures: min(int(failures), maxFailures),

@@ -233,10 +233,6 @@ var checkCases = []struct {
 		"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill", "WARN OSD_NEARFULL 1: osd.1 is nearly full",
 		"WARN PG_BACKFILL_FULL 1: backfill of 1 PG has stopped because osd.1 is too full",
 	}, nil},
-	{"backfill waits for space under an old primary", func(c *cluster) {
-		used(91)(c)
-		c.PGs[0].State, c.PGs[0].Up = "active+remapped+backfill_toofull", []osdmap.OSDID{0, 1, 2}
-	}, []string{"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill", "WARN PG_BACKFILL_FULL 1: backfill of 1 PG has stopped because osd.1 is too full"}, nil},
 	{"recovery waits for space", func(c *cluster) {
 		c.PGs[0].State, c.PGs[0].TooFull = "active+recovery_toofull+degraded", []osdmap.OSDID{2}
 	}, []string{"ERR PG_RECOVERY_FULL 1: recovery of 1 PG has stopped because osd.2 is too full", "WARN OSD_BACKFILLFULL 1: osd.2 is too full for backfill",

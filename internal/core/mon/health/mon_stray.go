@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// isLeaderStray reports whether most monitors differ from the leader. Releases up to 0.9 vote for such a leader.
+// isLeaderStray reports whether most monitors differ from the leader.
 func isLeaderStray(v *softstate.View) bool { return len(v.Self.Strays) > len(v.Monmap)/2 }
 
 // checkStrayMons finds monitors whose state comes from another log (protocol 14.25).

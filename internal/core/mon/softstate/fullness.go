@@ -1,8 +1,6 @@
 package softstate
 
 import (
-	"slices"
-
 	"zeph/internal/core/headroom"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -42,17 +40,13 @@ func reaches(used, size uint64, ratio osdmap.Ratio) bool {
 	return used/100 >= size/100*uint64(ratio)/uint64(osdmap.Whole) && used > 0
 }
 
-// TooFullFor returns the OSDs that are too full for a PG's recovery or backfill to proceed. A primary running release
-// 0.1 or 0.2 does not report these OSDs, in which case they are inferred from the disk usage of the up set.
+// TooFullFor returns the OSDs that are too full for a PG's recovery or backfill to proceed.
 func (v *View) TooFullFor(pg osdmap.PGID) []osdmap.OSDID {
 	p := v.PGs[pg]
-	switch {
-	case p == nil || !hasAny(v.PGState(pg), "recovery_toofull", "backfill_toofull"):
+	if p == nil || !hasAny(v.PGState(pg), "recovery_toofull", "backfill_toofull") {
 		return nil
-	case len(p.TooFull) > 0:
-		return p.TooFull
 	}
-	return slices.DeleteFunc(slices.Clone(p.Up), func(id osdmap.OSDID) bool { return v.Fullness(v.OSD(id)) < NearFull })
+	return p.TooFull
 }
 
 // WriteLimits returns the OSDs that are not full, but have recently caused a write to be rejected and would reject it

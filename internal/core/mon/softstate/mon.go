@@ -16,7 +16,7 @@ type Mon struct {
 	Epoch       osdmap.Epoch
 	Skew        int64 // milliseconds by which its clock is ahead of the leader's
 	Heartbeats  []wire.HeardMon
-	Software    string // binary name and version; empty for old releases
+	Software    string // binary name and version
 
 	Lacks      osdmap.Features // features that the leader supports and this monitor does not
 	OldClients []wire.OldClient
