@@ -354,6 +354,13 @@ sim-hashes: ## print trace hashes, which a change to comments must preserve (RUN
 bench: ## run the packages' Go benchmarks
 	@go test -run '^$$' -bench . -benchmem ./...
 
+bench-figures: build s3 ## measure the tables of the README and the page on performance, and rewrite them; needs root
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-ceph ./ceph
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-features ./features
+	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-figures ./pages
+	@GOFLAGS="$(QUICK) $$(go env GOFLAGS)" go test -C gateway/s3 -c -o ../../bin/bench-s3 ./clienttest
+	@bin/bench-figures $(ARGS)
+
 bench-release: build ## compare this tree with the last release, also during failures (ARGS="-against 0.7.0")
 	@cd bench && $(BUILD) -buildvcs=false -o ../bin/bench-release ./release
 	@GOFLAGS="$(QUICK) $$(go env GOFLAGS)" bin/bench-release $(ARGS)

@@ -5,7 +5,8 @@
 #   sudo bench/s3.sh [TURNS [SECONDS [PATTERN [PEERS]]]]
 #
 # PATTERN selects workloads, such as put/4MiB. PEERS is a subset of minio,minio4,radosgw. TMPDIR selects the disk.
-# Each measurement goes to stderr, and a Markdown table of the medians to stdout.
+# Each measurement goes to stderr, and a Markdown table of the medians to stdout. With RAW=1, stdout gets the
+# measurements instead.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 turns=${1:-5} seconds=${2:-2} pattern=${3:-.} peers=${4:-minio,minio4,radosgw}
@@ -87,7 +88,7 @@ if selected radosgw; then
 fi
 {
 	# Installed daemons use all CPUs, whereas a lab would divide them.
-	GOMAXPROCS=$(nproc) zeph lab up --dir "$dir/lab" --mons 1 --osds 4 --hosts 4 --racks 1 --auth none --no-page &&
+	GOMAXPROCS=$(nproc) zeph lab up --dir "$dir/lab" --mons 1 --osds 4 --hosts 4 --racks 1 --no-page &&
 	zeph osd erasure-code-profile set two-two k=2 m=2 &&
 	zeph pool create shards erasure two-two --pg-num 32 &&
 	zeph pool create index --pg-num 32
@@ -108,4 +109,4 @@ for ((turn = 0; turn < turns; turn++)); do
 		[ -s "$dir/all" ] || { echo "$0: no workload matches $pattern; try put, or get/4MiB" >&2 && exit 2; }
 	done
 done
-awk -f bench/s3.awk "$dir/all"
+if [ -n "${RAW:-}" ]; then cat "$dir/all"; else awk -f bench/s3.awk "$dir/all"; fi

@@ -70,8 +70,11 @@ func (e entrant) measureFailure(ctx context.Context, kind string) ([]effect, err
 		name, signal = "SIGSTOP", syscall.SIGSTOP
 		undo = func(context.Context) error { return syscall.Kill(pids[lastOSD], syscall.SIGCONT) }
 	}
-	// Ceph's OSDs use a new heartbeat interval only after the old one has passed.
-	if err := pause(ctx, 2*idleAfter); err != nil {
+	quiet := time.Second
+	if e.name() == cephName { // its OSDs use a new heartbeat interval only after the old one has passed
+		quiet = 2 * idleAfter
+	}
+	if err := pause(ctx, quiet); err != nil {
 		return nil, err
 	}
 	began := time.Now()

@@ -291,13 +291,10 @@ func (r ratio) applies() bool { return len(r) > 0 && !slices.ContainsFunc(r, mat
 
 // String returns the median, followed by the range if there were several turns.
 func (r ratio) String() string {
-	switch {
-	case !r.applies():
+	if !r.applies() || slices.Max(r) == 0 {
 		return "-"
-	case len(r) == 1:
-		return number(r[0])
 	}
-	return fmt.Sprintf("%s (%s–%s)", number(stats.Median(r)), number(slices.Min(r)), number(slices.Max(r)))
+	return figures.Range(r)
 }
 
 // compare compares each of a system's readings with the baseline system's reading from the same round. It returns false

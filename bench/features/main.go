@@ -33,6 +33,7 @@ type options struct {
 	interfaces []surface
 	turns      int
 	python     string
+	json       bool // print each timing as a line of JSON, instead of the report
 }
 
 func parse(args []string) (o options, err error) {
@@ -42,6 +43,7 @@ func parse(args []string) (o options, err error) {
 	names := flags.String("interfaces", strings.Join(surfaceNames(), ","), "comma-separated `LIST` of interfaces")
 	flags.IntVar(&o.turns, "turns", 1, "how many times to run each feature; the report has the median")
 	flags.StringVar(&o.python, "python", "python3", "`PATH` of a Python with fsspec and the client's dependencies")
+	flags.BoolVar(&o.json, "json", false, "print each timing as a line of JSON, instead of the tables")
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}
@@ -74,7 +76,11 @@ func run(ctx context.Context) error {
 		return err
 	}
 	var r report
-	defer r.print(os.Stdout) // also the partial results
+	show := r.print
+	if o.json {
+		show = r.printJSON
+	}
+	defer show(os.Stdout) // also the partial results
 	for _, in := range o.inputs {
 		if err := measure(ctx, o, in, &r); err != nil {
 			return fmt.Errorf("%s: %w", in, err)

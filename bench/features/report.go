@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -62,6 +63,20 @@ func (r *report) print(w io.Writer) {
 	r.table("\nMicroseconds of CPU for each file", func(c *column, t timing) float64 {
 		return 1e6 * t.cpu / float64(len(c.tree.names))
 	}).Text(w)
+}
+
+func (r *report) printJSON(w io.Writer) {
+	for _, c := range r.columns {
+		for _, one := range c.rows {
+			for i, t := range c.turns[one] {
+				line, _ := json.Marshal(map[string]any{ // cannot fail for these types
+					"input": c.input, "files": len(c.tree.names), "bytes": c.tree.bytes,
+					"interface": one.surface, "feature": one.feature, "turn": i + 1, "seconds": t.wall, "cpu_seconds": t.cpu,
+				})
+				fmt.Fprintf(w, "%s\n", line)
+			}
+		}
+	}
 }
 
 func (r *report) table(title string, figure func(*column, timing) float64) figures.Table {

@@ -6,9 +6,12 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"zeph/internal/lab/stats"
 )
 
 // Table is a titled table of benchmark results that can be printed as text or Markdown.
@@ -45,7 +48,10 @@ func (t Table) Text(w io.Writer) {
 
 // Markdown prints the table as Markdown.
 func (t Table) Markdown(w io.Writer) {
-	fmt.Fprintf(w, "**%s**\n\n| %s |\n|", t.Title, strings.Join(t.Head, " | "))
+	if t.Title != "" {
+		fmt.Fprintf(w, "**%s**\n\n", t.Title)
+	}
+	fmt.Fprintf(w, "| %s |\n|", strings.Join(t.Head, " | "))
 	for i := range t.Head {
 		if i < t.Words {
 			fmt.Fprint(w, "---|")
@@ -81,6 +87,17 @@ func Number(n float64) string {
 	return strconv.FormatFloat(n, 'f', 2, 64)
 }
 
+// Range formats the median of some values, followed by their range if there are several. Without any, it returns "-".
+func Range(values []float64) string {
+	switch len(values) {
+	case 0:
+		return "-"
+	case 1:
+		return Number(values[0])
+	}
+	return fmt.Sprintf("%s (%s–%s)", Number(stats.Median(values)), Number(slices.Min(values)), Number(slices.Max(values)))
+}
+
 // Size formats a byte count in the largest unit that divides it evenly.
 func Size(n int) string {
 	switch {
@@ -95,15 +112,19 @@ func Size(n int) string {
 // Machine describes the hardware and software that the benchmark results depend on.
 func Machine() string {
 	s := fmt.Sprintf("%d CPUs, %s/%s, %s", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH, runtime.Version())
-	if info, err := os.ReadFile("/proc/cpuinfo"); err == nil {
-		_, rest, _ := strings.Cut(string(info), "model name")
-		line, _, _ := strings.Cut(rest, "\n")
-		if model := strings.Trim(line, "\t :"); model != "" {
-			s = model + ", " + s
-		}
+	if model := Processor(); model != "" {
+		s = model + ", " + s
 	}
 	if release, err := os.ReadFile("/proc/sys/kernel/osrelease"); err == nil {
 		s += ", Linux " + strings.TrimSpace(string(release))
 	}
 	return s
+}
+
+// Processor returns the model of the CPU, or "" if it is unknown.
+func Processor() string {
+	info, _ := os.ReadFile("/proc/cpuinfo") // only Linux has it
+	_, rest, _ := strings.Cut(string(info), "model name")
+	line, _, _ := strings.Cut(rest, "\n")
+	return strings.Trim(line, "\t :")
 }
