@@ -32,6 +32,10 @@ var commandGroups = []commandGroup{
 	{"Other", "version completion help"},
 }
 
+// developerVerbs are the commands that mostly serve to find and examine Zeph's own bugs. Their group's help lists them
+// apart.
+var developerVerbs = []string{"sim search", "sim shrink", "chaos verify", "chaos table"}
+
 // globalFlags stands for the flags that every command inherits.
 const globalFlags = `Global flags include --timeout and -o json; "zeph help all" lists them.`
 
@@ -57,13 +61,18 @@ func setUsage(root *cobra.Command) {
 
 // commandUsage returns the text of zeph COMMAND --help, after the description.
 func commandUsage(cmd *cobra.Command) string {
-	var forms, subcommands, sections []string
+	var forms, subcommands, forDevelopers, sections []string
 	if cmd.Runnable() {
 		forms = append(forms, "  "+cmd.UseLine())
 	}
 	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() {
-			subcommands = append(subcommands, fmt.Sprintf("  %-*s %s", sub.NamePadding(), sub.Name(), sub.Short))
+		line := fmt.Sprintf("  %-*s %s", sub.NamePadding(), sub.Name(), sub.Short)
+		switch {
+		case !sub.IsAvailableCommand():
+		case slices.Contains(developerVerbs, cmd.Name()+" "+sub.Name()):
+			forDevelopers = append(forDevelopers, line)
+		default:
+			subcommands = append(subcommands, line)
 		}
 	}
 	if subcommands != nil {
@@ -80,6 +89,7 @@ func commandUsage(cmd *cobra.Command) string {
 	}
 	add("Examples", cmd.Example)
 	add("Available Commands", strings.Join(subcommands, "\n"))
+	add("Commands for Zeph's Developers", strings.Join(forDevelopers, "\n"))
 	add("Flags", flagsOf(cmd).FlagUsagesWrapped(helpWidth))
 	sections = append(sections, globalFlags)
 	if subcommands != nil {

@@ -58,3 +58,24 @@ func TestHelpLeavesOutOnlyGlobalFlags(t *testing.T) {
 		t.Errorf("zeph lab down --help:\n%s", help)
 	}
 }
+
+func TestDeveloperVerbsAreListedApart(t *testing.T) {
+	t.Parallel()
+	for _, path := range developerVerbs {
+		group, verb, _ := strings.Cut(path, " ")
+		help, _, _ := zeph(group, "--help")
+		forUsers, forDevelopers, _ := strings.Cut(help, "Developers:")
+		if line := "\n  " + verb + " "; strings.Contains(forUsers, line) || !strings.Contains(forDevelopers, line) {
+			t.Errorf("zeph %s --help does not list %s apart:\n%s", group, verb, help)
+		}
+	}
+}
+
+func TestS3HasItsOwnHelp(t *testing.T) {
+	t.Parallel()
+	help, _, _ := zeph("s3", "--racks", "1", "--help")
+	_, help, _ = strings.Cut(help, "Examples:")
+	if !strings.Contains(help, "zeph s3 --mons 1 --osds 1") || strings.Contains(help, "--racks") || strings.Contains(help, "lab up --") {
+		t.Errorf("zeph s3 --help:\n%s", help)
+	}
+}

@@ -59,12 +59,20 @@ func testCommandTree(t *testing.T, r release) {
 				now = append(now, global...)
 			}
 			for _, flag := range released[name] {
-				if !slices.Contains(now, flag) && !isBreakAnnounced(t, flag) {
+				if !slices.Contains(now, flag) && !takesUnlisted(program, name, flag) && !isBreakAnnounced(t, flag) {
 					t.Errorf("%s %s: %s was removed", filepath.Base(program), name, flag)
 				}
 			}
 		}
 	}
+}
+
+// takesUnlisted reports whether a command parses a flag that its help leaves out. The command does not run: it either
+// prints its help, or asks for the flag's value.
+func takesUnlisted(program, name, flag string) bool {
+	out, err := exec.Command(program, append(strings.Fields(name), "--help", flag)...).CombinedOutput()
+	isParsed := err == nil || strings.Contains(string(out), "flag needs an argument")
+	return filepath.Base(program) == "zeph" && isParsed // the daemons stop parsing at --help
 }
 
 // helpOf returns the help text of a subcommand.
@@ -98,7 +106,7 @@ func collectFlags(t *testing.T, program string, path []string, commands map[stri
 	commands[name] = slices.Compact(slices.Sorted(slices.Values(append(commands[name], flagsIn(help)...))))
 	_, help, _ = strings.Cut(help, "Usage:\n")
 	for _, list := range commandList.FindAllStringSubmatch(help, -1) {
-		if len(path) > 0 && list[1] != "Available Commands" || list[1] == "Examples" {
+		if len(path) > 0 && !strings.Contains(list[1], "Commands") || list[1] == "Examples" {
 			continue
 		}
 		for line := range strings.Lines(list[2]) {

@@ -61,7 +61,7 @@ func (p *heapProbe) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestMemoryPerFile checks the cost per file that docs/use/cli.md states. It measures the live heap, and the
+// TestMemoryPerFile checks the cost per file that docs/reference/cli.md states. It measures the live heap, and the
 // garbage collector needs half as much again. To see a process's peak, run one case with -files 1000000 under time -v.
 func TestMemoryPerFile(t *testing.T) {
 	n := *memoryFiles
