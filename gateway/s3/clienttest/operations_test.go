@@ -13,15 +13,15 @@ import (
 
 var operationsTable = regexp.MustCompile(`(?s)\n## Operations\n.*?\n(\|.*?)\n\n`)
 
-// documentedOperations returns the operations that docs/use/s3.md lists as implemented.
+// documentedOperations returns the operations that docs/reference/s3.md lists as implemented.
 func documentedOperations(t *testing.T) map[string]bool {
-	text, err := os.ReadFile("../../../docs/use/s3.md")
+	text, err := os.ReadFile("../../../docs/reference/s3.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	table := operationsTable.FindStringSubmatch(string(text))
 	if table == nil {
-		t.Fatal("docs/use/s3.md has no table of operations")
+		t.Fatal("docs/reference/s3.md has no table of operations")
 	}
 	documented := map[string]bool{}
 	for row := range strings.Lines(table[1]) {
@@ -33,7 +33,7 @@ func documentedOperations(t *testing.T) map[string]bool {
 }
 
 // TestOperations calls every S3 operation that boto3 supports, and compares the results with the table in
-// docs/use/s3.md.
+// docs/reference/s3.md.
 func TestOperations(t *testing.T) {
 	testenv.Python(t, "boto3", "python3-boto3")
 	c := program(t, start(t), python, "operations.py")
