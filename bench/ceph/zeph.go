@@ -13,8 +13,8 @@ import (
 	"zeph/bench/ceph/workload"
 	"zeph/bench/internal/observe"
 	"zeph/internal/disk/blockio"
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/net/cutgate"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
@@ -77,7 +77,7 @@ func (z *zeph) restartAsInstalled(ctx context.Context) error {
 	daemons, err := z.lab.List()
 	for _, d := range daemons {
 		if err == nil {
-			err = z.lab.SetEnv(ctx, d.Name, "GOMAXPROCS=", cutgate.DirEnv+"=")
+			err = z.lab.SetEnv(ctx, d.Name, "GOMAXPROCS=", fault.DirEnv+"=")
 		}
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"zeph/bench/internal/observe"
+	"zeph/internal/fault"
 	"zeph/internal/lab"
 	"zeph/internal/lab/loadgen"
 	"zeph/pkg/client"
@@ -102,9 +103,10 @@ func (b *bench) pauseOSD(ctx context.Context, i int) (sample, error) {
 
 // cutOSD partitions an OSD by dropping all packets to and from it, and measures the impact.
 func (b *bench) cutOSD(ctx context.Context, i int) (sample, error) {
+	cut := fault.Fault{Verb: fault.Cut, InFilter: true}
 	return b.faultOSD(ctx, i, func(ctx context.Context, name string) error {
-		return b.lab.Cut(ctx, lab.Cut{Daemon: name})
-	}, func(ctx context.Context, name string) error { return b.lab.Heal(ctx, lab.Cut{Daemon: name}) })
+		return b.lab.Inject(ctx, cut.On(name))
+	}, func(ctx context.Context, name string) error { return b.lab.Undo(ctx, cut.On(name)) })
 }
 
 func (b *bench) hangOSD(ctx context.Context, i int) (sample, error) {

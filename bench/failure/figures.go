@@ -26,8 +26,8 @@ func (s sample) String() string {
 	return strings.Join(words, ", ")
 }
 
-// fault holds the results of all faults of one kind.
-type fault struct {
+// faultResult holds the results of all faults of one kind.
+type faultResult struct {
 	Name    string   `json:"fault"`
 	Figures []figure `json:"figures"`
 }
@@ -39,7 +39,7 @@ type figure struct {
 	Worst   float64   `json:"worst"`
 }
 
-func (f *fault) add(s sample) {
+func (f *faultResult) add(s sample) {
 	for _, w := range what {
 		d, ok := s[w]
 		if !ok {
@@ -60,7 +60,7 @@ func (f *figure) add(x float64) {
 	f.Median, f.Worst = stats.Median(f.Seconds), slices.Max(f.Seconds)
 }
 
-func (f *fault) print(w io.Writer) {
+func (f *faultResult) print(w io.Writer) {
 	fmt.Fprintf(w, "%s\n", f.Name)
 	for _, g := range f.Figures {
 		fmt.Fprintf(w, "  %-26s median %6.2f s   worst %6.2f s   of %d\n", g.What, g.Median, g.Worst, len(g.Seconds))

@@ -58,7 +58,7 @@ func run(ctx context.Context) (err error) {
 		return err
 	}
 	defer b.client.Close()
-	var all []fault
+	var all []faultResult
 	for _, f := range []struct {
 		name        string
 		times       int
@@ -82,7 +82,7 @@ func run(ctx context.Context) (err error) {
 			fmt.Fprintf(os.Stderr, "%s: left out: %v\n", f.name, f.unsupported)
 			continue
 		}
-		result := fault{Name: f.name}
+		result := faultResult{Name: f.name}
 		for i := range f.times {
 			s, err := f.do(ctx, i)
 			if err != nil {

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/internal/text/shell"
 )
 
@@ -103,7 +103,7 @@ func (b build) tool(name string) string { return filepath.Join(b.work, name) }
 func (b build) prepareForEvents(ctx context.Context) error {
 	// These variables are how a lab differs from an installation: plain CRUSH without the balancer, a share of the
 	// CPUs, and the hook for partitions. The first applies when the cluster is created, too early for Lab.SetEnv.
-	const launcher = "#!/bin/sh\nunset ZEPH_PLAIN_CRUSH GOMAXPROCS " + cutgate.DirEnv + "\nexec %s \"$@\"\n"
+	const launcher = "#!/bin/sh\nunset ZEPH_PLAIN_CRUSH GOMAXPROCS " + fault.DirEnv + "\nexec %s \"$@\"\n"
 	for _, name := range []string{"zeph-mon", "zeph-osd"} {
 		script := fmt.Appendf(nil, launcher, shell.Quote(filepath.Join(b.binaries, name)))
 		if err := os.WriteFile(b.tool(name), script, 0o755); err != nil {

@@ -25,18 +25,18 @@ type event struct {
 type eventKind int
 
 const (
-	fault eventKind = iota // from the daemons' return
-	move                   // from the start
-	calm                   // not at all, because polling the monitors would cost more than what is measured
+	outage eventKind = iota // from the daemons' return
+	move                    // from the start
+	calm                    // not at all, because polling the monitors would cost more than what is measured
 )
 
 var events = map[string]event{
-	"kill":   {3, (*cluster).killOSD, fault},
-	"pause":  {3, (*cluster).pauseOSD, fault},
-	"leader": {3, (*cluster).killLeader, fault},
+	"kill":   {3, (*cluster).killOSD, outage},
+	"pause":  {3, (*cluster).pauseOSD, outage},
+	"leader": {3, (*cluster).killLeader, outage},
 	"join":   {3, (*cluster).join, move},
 	"drain":  {4, (*cluster).drain, move},
-	"reboot": {3, (*cluster).reboot, fault},
+	"reboot": {3, (*cluster).reboot, outage},
 	"idle":   {3, (*cluster).followLog, calm},
 
 	"crush-drain": {4, (*cluster).drainByCrush, move},
@@ -48,7 +48,7 @@ func (e event) run(ctx context.Context, c *cluster) (time.Duration, error) {
 	if err := e.happen(c, ctx); err != nil || e.kind == calm {
 		return 0, err
 	}
-	if e.kind == fault {
+	if e.kind == outage {
 		from = time.Now()
 	}
 	clean, err := c.awaitClean(ctx)

@@ -39,7 +39,7 @@ func TestVerbElsewhere(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
 		"osd add":    "zeph lab osd add",
-		"osd kill 3": "zeph chaos kill, or zeph lab osd kill",
+		"osd kill 3": "zeph chaos kill",
 		"tree":       "zeph crush tree, or zeph osd tree",
 		"osd stat":   "zeph osd stats", // and not zeph stat, which is about objects
 		"purge":      "",               // it is destructive

@@ -34,11 +34,12 @@ func (l *Lab) Resume(ctx context.Context, name string) error {
 		if d.currentState() != Paused {
 			return fmt.Errorf("%s is not paused", name)
 		}
-		return d.resume(ctx)
+		return l.resume(ctx, d)
 	})
 }
 
-func (d *Daemon) resume(ctx context.Context) error {
+func (l *Lab) resume(ctx context.Context, d *Daemon) error {
+	l.noteRunning(d)
 	return d.signalAndWait(ctx, syscall.SIGCONT, Running)
 }
 
@@ -100,15 +101,15 @@ func (l *Lab) Start(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := started.awaitReady(ctx); err != nil || started.Kind != Mon {
+	return l.awaitStarted(ctx, &started)
+}
+
+// awaitStarted waits until a daemon is ready. Only then is a monitor's reports port known to the packet filter.
+func (l *Lab) awaitStarted(ctx context.Context, d *Daemon) error {
+	if err := d.awaitReady(ctx); err != nil || d.Kind != Mon {
 		return err
 	}
-	return l.update(ctx, func(s *state) error {
-		if len(s.Cuts) == 0 {
-			return nil
-		}
-		return l.applyCuts(s) // reapply the partitions, now that the monitor's reports port is known
-	})
+	return l.update(ctx, l.refreshFilter)
 }
 
 // awaitReady waits up to readyTimeout for a daemon to become ready. Callers release the lab's lock first, so that other

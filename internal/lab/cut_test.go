@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/run/runninglab"
 	"zeph/internal/test/testenv"
 )
@@ -35,39 +36,38 @@ func TestRules(t *testing.T) {
 		from1 + "REPLY -m multiport --sports 7001",    // packets that osd.0 sends on connections its peer opened
 	}
 	for _, tt := range []struct {
-		cut  Cut
+		cut  fault.Fault
 		text string
 		want []string
 	}{
-		{Cut{Daemon: "osd.0"}, "cut off", []string{
+		{fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, InFilter: true}, "partitioned from all other daemons and clients", []string{
 			from0 + "ORIGINAL -j DROP", "-p tcp -m multiport --sports 7001 -j DROP",
 			from0 + "REPLY -j DROP", "-p tcp -m multiport --dports 7001 -j DROP",
 		}},
-		{Cut{Daemon: "osd.0", Direction: In}, "cut off (in)", []string{from0 + "REPLY -j DROP", "-p tcp -m multiport --dports 7001 -j DROP"}},
-		{Cut{Daemon: "osd.0", Direction: In, Large: true}, "loses large packets (in)", []string{
+		{fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, Way: fault.In, InFilter: true}, "blocked when receiving from all other daemons and clients", []string{from0 + "REPLY -j DROP", "-p tcp -m multiport --dports 7001 -j DROP"}},
+		{fault.Fault{Verb: fault.Shrink, Side: []string{"osd.0"}, Way: fault.In}, "losing large packets when receiving from all other daemons and clients", []string{
 			from0 + "REPLY -m length --length 1001:65535 -j DROP", "-p tcp -m multiport --dports 7001 -m length --length 1001:65535 -j DROP",
 		}},
-		{Cut{Daemon: "osd.0", Port: "control"}, "blocked at control", []string{"-p tcp --dport 7001 -j DROP"}},
-		{Cut{Daemon: "osd.0", From: []string{"osd.1"}, Direction: Out}, "cut off (out) from osd.1", []string{out1[0] + " -j DROP", out1[1] + " -j DROP"}},
-		{Cut{Daemon: "osd.0", From: []string{"osd.1"}, Direction: Out, Refuse: true}, "cut off (out) from osd.1, refused", []string{reset, out1[0] + refused, out1[1] + refused}},
-		{Cut{Daemon: "osd.0", From: []string{"osd.1"}, Direction: Out, Queue: 7}, "delayed (out) from osd.1", []string{
+		{fault.Fault{Verb: fault.Block, Side: []string{"osd.0"}, Port: "control"}, "blocked at control", []string{"-p tcp --dport 7001 -j DROP"}},
+		{fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, From: []string{"osd.1"}, Way: fault.Out, InFilter: true}, "blocked when sending to osd.1", []string{out1[0] + " -j DROP", out1[1] + " -j DROP"}},
+		{fault.Fault{Verb: fault.Refuse, Side: []string{"osd.0"}, From: []string{"osd.1"}, Way: fault.Out}, "refusing connections when sending to osd.1", []string{reset, out1[0] + refused, out1[1] + refused}},
+		{fault.Fault{Verb: fault.Delay, Side: []string{"osd.0"}, From: []string{"osd.1"}, Way: fault.Out, Queue: 7, Delay: time.Second, InFilter: true}, "delayed by 1s when sending to osd.1", []string{
 			out1[0] + " -j NFQUEUE --queue-bypass --queue-num 7", out1[1] + " -j NFQUEUE --queue-bypass --queue-num 7",
 		}},
-		{Cut{Daemon: "osd.1", From: []string{"osd.0", "mon.a"}, Direction: In}, "cut off (in) from osd.0, mon.a", []string{
+		{fault.Fault{Verb: fault.Cut, Side: []string{"osd.1"}, From: []string{"osd.0", "mon.a"}, Way: fault.In, InFilter: true}, "blocked when receiving from osd.0, mon.a", []string{
 			out1[0] + " -j DROP", out1[1] + " -j DROP",
 			"-p tcp -m connmark --mark 20000 -m conntrack --ctdir ORIGINAL -m multiport --dports 7002 -j DROP",
 			from1 + "REPLY -m multiport --sports 7000 -j DROP",
 		}},
 	} {
-		s.Cuts = []Cut{tt.cut}
-		got := s.filterRules()
+		got := s.filterRules([]fault.Fault{tt.cut})
 		if marks := got[:3]; marks[1] != "-p tcp -m owner --gid-owner 20032 -m conntrack --ctdir ORIGINAL -j CONNMARK --set-mark 20032" {
 			t.Errorf("marks %q", marks)
 		}
 		if !slices.Equal(got[3:], tt.want) {
 			t.Errorf("%v:\n%s\nwant\n%s", tt.cut, strings.Join(got[3:], "\n"), strings.Join(tt.want, "\n"))
 		}
-		if tt.cut.String() != tt.text {
+		if tt.cut.Effect() != tt.text+", in the packet filter" {
 			t.Errorf("%q, want %q", tt.cut, tt.text)
 		}
 	}
@@ -123,36 +123,51 @@ func TestCut(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	cut := fault.Fault{Verb: fault.Cut, InFilter: true}.On("osd.0")
+	partial := cut
+	partial.From = []string{"osd.1"}
+	refuse := fault.Fault{Verb: fault.Refuse, OfRun: true}.On("osd.0")
 	seen("open")
-	must(l.Cut(ctx, Cut{Daemon: "osd.0"}))
-	seen("silence", "cut off")
+	must(l.Inject(ctx, cut))
+	seen("silence", cut.Effect())
 	must(l.Kill(ctx, "osd.0"))
 	must(l.Start(ctx, "osd.0")) // gets new ports
-	seen("silence", "cut off")
-	must(l.Heal(ctx, Cut{Daemon: "osd.0"}))
+	seen("silence", cut.Effect())
+	must(l.Undo(ctx, cut))
 	seen("open")
-	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
-	seen("refused", "cut off, refused")
-	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true}))
-	must(l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"osd.1"}}))
-	seen("open", "cut off from osd.1") // still reachable, because only osd.1 is partitioned from osd.0
+	must(l.Inject(ctx, refuse))
+	seen("refused", refuse.Effect())
+	must(l.Undo(ctx, refuse))
+	must(l.Inject(ctx, partial))
+	seen("open", partial.Effect()) // still reachable, because only osd.1 is partitioned from osd.0
 	if got := dial(t, find(t, l, "osd.1"), "open"); got != "open" {
 		t.Errorf("osd.1: %s", got)
 	}
-	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
-	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
-	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true})) // heals one of the two identical partitions
-	must(l.Heal(ctx, Cut{Daemon: "osd.0"}))               // no effect, because no such partition exists
-	seen("refused", "cut off from osd.1", "cut off, refused")
-	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true}))
-	seen("open", "cut off from osd.1")
+	must(l.Inject(ctx, refuse))
+	must(l.Inject(ctx, refuse))
+	must(l.Undo(ctx, refuse)) // heals one of a run's two identical partitions
+	must(l.Undo(ctx, cut))    // no effect, because no such partition exists
+	seen("refused", partial.Effect(), refuse.Effect())
+	must(l.Undo(ctx, refuse))
+	seen("open", partial.Effect())
 	must(l.Mend(ctx))
 	seen("open")
-	must(l.Cut(ctx, Cut{Daemon: "osd.0"}))
+
+	both := fault.Fault{Verb: fault.Refuse, Side: []string{"osd.0", "osd.1"}}
+	must(l.Inject(ctx, both))
+	seen("refused", both.Effect())
+	listed, err := l.Faults()
+	must(err)
+	must(l.Undo(ctx, fault.Concerning(listed, []string{"osd.0"})[0]))
+	seen("open")
+	if got := dial(t, find(t, l, "osd.1"), "refused"); got != "refused" {
+		t.Errorf("osd.1, which has not been healed: %s", got)
+	}
+	must(l.Inject(ctx, cut))
 	for want, err := range map[string]error{
-		"osd.7: no such daemon in this lab":       l.Cut(ctx, Cut{Daemon: "osd.7"}),
-		"osd.0: cannot be cut off from itself":    l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"osd.0"}}),
-		"mon.x: no such daemon in this lab":       l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"mon.x"}}),
+		"osd.7: no such daemon in this lab":       l.Inject(ctx, fault.Fault{Verb: fault.Cut, Side: []string{"osd.7"}, InFilter: true}),
+		"osd.0: cannot be cut off from itself":    l.Inject(ctx, fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, From: []string{"osd.0"}, InFilter: true}),
+		"mon.x: no such daemon in this lab":       l.Inject(ctx, fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, From: []string{"mon.x"}, InFilter: true}),
 		"osd.1: its disk is not hung":             l.Unhang(ctx, "osd.1"),
 		"osd.7: no such daemon in this lab again": l.Unhang(ctx, "osd.7"),
 	} {

@@ -63,7 +63,7 @@ type Daemon struct {
 	StraceBegan string `json:"strace_began,omitempty"` // start time of the strace process, to detect a reused pid
 	Slow        bool   `json:"slow,omitempty"`         // whether strace slows the disk rather than hanging it
 
-	Faults []string `json:"faults,omitempty"` // active faults, such as "disk hangs" or "cut off"
+	Faults []string `json:"faults,omitempty"` // active faults, such as "disk hangs" or "partitioned from mon.a"
 }
 
 // Address is the address of one of a daemon's listeners.
@@ -92,8 +92,8 @@ const (
 	DiskSlow  = "disk is slow"
 )
 
-// faults describes a daemon's active faults.
-func (s *state) faults(d *Daemon) []string {
+// faults describes what is wrong with the daemon's process and directory.
+func (d *Daemon) faults() []string {
 	var all []string
 	switch {
 	case d.hasExited() || !d.isDiskHeld():
@@ -111,13 +111,7 @@ func (s *state) faults(d *Daemon) []string {
 	if d.Detour > 0 {
 		all = append(all, "sends some messages twice")
 	}
-	all = append(all, d.Env...)
-	for _, c := range s.Cuts {
-		if c.Daemon == d.Name {
-			all = append(all, c.String())
-		}
-	}
-	return all
+	return append(all, d.Env...)
 }
 
 // IsBeingAdded reports whether AddOSD is still creating the daemon. Unmade alone does not show that, because it remains

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/test/testenv"
 )
 
@@ -20,12 +21,15 @@ func TestDelay(t *testing.T) {
 	opts.Mons, opts.OSDs, opts.Cuts = 1, 1, true
 	l := up(t, f, opts)
 	const by = 50 * time.Millisecond
-	late := Cut{Daemon: "osd.0", Direction: Out}
-	q, err := l.Delay(t.Context(), late, by)
+	q, err := OpenQueue("", by)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := find(t, l, "osd.0"); !slices.Equal(d.Faults, []string{"delayed (out)"}) {
+	late := fault.Fault{Verb: fault.Delay, Way: fault.Out, Delay: by, Queue: q.Number, InFilter: true}.On("osd.0")
+	if err := l.Inject(t.Context(), late); err != nil {
+		t.Fatal(err)
+	}
+	if d := find(t, l, "osd.0"); !slices.Equal(d.Faults, []string{late.Effect()}) {
 		t.Errorf("%q", d.Faults)
 	}
 	began := time.Now() // the daemon's handshake packet is delayed, so the dial is slow
@@ -35,8 +39,7 @@ func TestDelay(t *testing.T) {
 	if took := time.Since(began); took < by {
 		t.Errorf("a connection was open after %v, expected a delay of %v", took, by)
 	}
-	late.Queue = q.Number
-	if err := l.Heal(t.Context(), late); err != nil {
+	if err := l.Undo(t.Context(), late); err != nil {
 		t.Error(err)
 	}
 	if err := q.Close(); err != nil {
@@ -116,7 +119,7 @@ func leadTo(t *testing.T, to net.Listener, q *Queue) {
 	filter := Filter{Hook: "OUTPUT", Owner: "zeph test " + t.TempDir()}
 	_, port, _ := net.SplitHostPort(to.Addr().String())
 	var rules CutRules
-	rules.Add(Cut{Queue: q.Number}, []string{"-p tcp --dport " + port})
+	rules.Add(fault.Fault{Verb: fault.Delay, Queue: q.Number, InFilter: true}, []string{"-p tcp --dport " + port})
 	if err := filter.Set(rules.All()); err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +174,7 @@ func TestThrottle(t *testing.T) {
 // A link has one rule for loss, which comes before a delay, because a delayed packet skips the remaining rules.
 func TestLossRules(t *testing.T) {
 	var rules CutRules
-	for _, c := range []Cut{{Queue: 7}, {Loss: 100_000}, {Loss: 250_000}} {
+	for _, c := range []fault.Fault{{Verb: fault.Delay, Queue: 7}, {Verb: fault.Drop, Share: 10_00}, {Verb: fault.Drop, Share: 25_00}} {
 		rules.Add(c, []string{"-p tcp"})
 	}
 	want := []string{

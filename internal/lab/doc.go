@@ -2,7 +2,7 @@
 //
 //	DIR/zeph.yaml   the cluster file: the fsid and the monitors' addresses
 //	DIR/lab.json    the lab's state: names, pids, addresses, directories (see Daemon)
-//	DIR/cuts/       the list of injected faults; see package cutgate
+//	DIR/cuts/       the list of injected faults; see package fault
 //	DIR/lab.lock    held while a process changes any of the above
 //	DIR/mon.a/      a monitor's data, stderr (log) and stdout
 //	DIR/osd.0/      the same for an OSD

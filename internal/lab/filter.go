@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/fault"
 	"zeph/internal/run/runninglab"
 )
 
@@ -32,6 +33,35 @@ func CanCut(host string) error {
 		return fmt.Errorf("the packet filter requires an IPv4 address, not %s", host)
 	}
 	return nil
+}
+
+// CanDelay returns nil if this machine can delay packets, and otherwise an error that explains why not.
+func CanDelay() error {
+	if err := CanCut(""); err != nil {
+		return err
+	}
+	q, err := OpenQueue("", 0)
+	if err != nil {
+		return err
+	}
+	return q.Close()
+}
+
+// FilterNamespace returns the network namespace of the lab's packet filter, or "" for this process's own.
+func (l *Lab) FilterNamespace() (string, error) {
+	s, err := l.load()
+	if err != nil || !s.Netns {
+		return "", err
+	}
+	return l.namespace(router), nil
+}
+
+// Cuts returns the faults that a packet filter makes, as one for each daemon, in a cluster with the given daemons.
+func Cuts(listed []fault.Fault, daemons []string) (cuts []fault.Fault) {
+	for _, f := range fault.Matching(listed, (*fault.Fault).IsFiltered) {
+		cuts = append(cuts, f.Split(daemons)...)
+	}
+	return cuts
 }
 
 // Filter is a custom iptables chain for TCP packets, called from one of the built-in chains. Its rules outlive this
@@ -97,19 +127,19 @@ type CutRules struct{ drop, refuse, lose, queue []string }
 const unreadQueue = 1<<16 - 1
 
 // Add adds the rules for a cut, one for each match expression in packets.
-func (r *CutRules) Add(c Cut, packets []string) {
+func (r *CutRules) Add(c fault.Fault, packets []string) {
 	for _, p := range packets {
 		switch {
-		case c.Queue > 0:
+		case c.Verb == fault.Delay || c.Verb == fault.Choke:
 			// With --queue-bypass, packets pass without delay if no process has the queue open.
 			r.queue = append(r.queue, fmt.Sprint(p, " -j NFQUEUE --queue-bypass --queue-num ", c.Queue))
-		case c.Loss > 0:
+		case c.Verb == fault.Drop:
 			// Both ends of a link may name its packets, but each packet must get only one chance to be lost.
 			random := p + " -m statistic --mode random"
 			r.lose = slices.DeleteFunc(r.lose, func(rule string) bool { return strings.HasPrefix(rule, random) })
-			share := float64(c.Loss) / 1e6
+			share := float64(c.Share) / 100_00
 			r.lose = append(r.lose, fmt.Sprintf("%s --probability %f -j NFQUEUE --queue-num %d", random, share, unreadQueue))
-		case c.Refuse:
+		case c.Verb == fault.Refuse:
 			r.refuse = append(r.refuse, p+" -j REJECT --reject-with tcp-reset")
 		default:
 			r.drop = append(r.drop, p+" -j DROP")

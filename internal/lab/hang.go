@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/internal/run/runninglab"
 )
 
@@ -59,11 +59,11 @@ func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 
 // diskHeldError returns the error for a second fault in a daemon's disk.
 func (d *Daemon) diskHeldError() error {
-	fault := "hung"
+	state := "hung"
 	if d.Slow {
-		fault = "slow"
+		state = "slow"
 	}
-	return fmt.Errorf("%s: its disk is already %s; end that first: %s %s", d.Name, fault, cutgate.HealCommand, d.Name)
+	return fmt.Errorf("%s: its disk is already %s; end that first: %s %s", d.Name, state, fault.HealCommand, d.Name)
 }
 
 // ErrKeptRunning means that FailCommit has injected its error, but the daemon has ignored it.
@@ -152,9 +152,9 @@ func delayOption(delay time.Duration) string { return fmt.Sprint("delay_enter=",
 // startHold starts an strace process that injects a fault into the given system calls whenever process pid makes them
 // on one of the given files. strace logs the calls to callsFile, and writes its own diagnostics to the file named by
 // messages.
-func startHold(ctx context.Context, pid int, files []string, messages, callsFile, calls, fault string) (Hold, error) {
+func startHold(ctx context.Context, pid int, files []string, messages, callsFile, calls, effect string) (Hold, error) {
 	args := []string{"-f", "-p", fmt.Sprint(pid), "-o", callsFile, "-e", "signal=none",
-		"-e", "trace=" + calls, "-e", "inject=" + calls + ":" + fault}
+		"-e", "trace=" + calls, "-e", "inject=" + calls + ":" + effect}
 	for _, f := range files {
 		args = append(args, "-P", f)
 	}

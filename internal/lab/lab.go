@@ -5,14 +5,14 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+
+	"zeph/internal/fault"
 )
 
 // Lab is a cluster of processes on this machine, with all of its data under one directory.
 type Lab struct {
 	dir  string
 	fsid string // of a temporary lab; if it is empty, the Lab stands for whichever cluster the directory holds
-
-	isForRun bool // see ForRun
 }
 
 // OfClusterFile returns the lab that owns a cluster file, or nil if no lab does.
@@ -56,9 +56,9 @@ func (l *Lab) List() ([]Daemon, error) {
 		if d.hasExited() {
 			d.setExited(d.State)
 		}
-		d.Faults = s.faults(d)
+		d.Faults = d.faults()
 		for _, f := range listed {
-			if f.IsGated() && !f.Hidden && slices.Contains(f.Side, d.Name) {
+			if f.IsNetwork() && !f.Hidden && slices.Contains(f.Side, d.Name) {
 				d.Faults = append(d.Faults, f.Effect())
 			}
 		}
@@ -71,7 +71,7 @@ func (l *Lab) List() ([]Daemon, error) {
 // error if a daemon may still be running.
 func (l *Lab) Down(ctx context.Context) error {
 	return l.update(ctx, func(s *state) error {
-		err := errors.Join(l.removeNetworkFaults(s), l.FaultList().Clear())
+		err := errors.Join(l.removeFilter(s), l.FaultList().Clear())
 		for _, d := range s.Daemons {
 			err = errors.Join(err, d.endTwin(), d.checkUnlocked())
 		}
@@ -98,7 +98,7 @@ func (l *Lab) Down(ctx context.Context) error {
 func (l *Lab) Mend(ctx context.Context) error {
 	return l.update(ctx, func(s *state) error {
 		s.clearRules()
-		err := errors.Join(l.setUpNetwork(s), l.endGatedFaults())
+		err := errors.Join(l.endFaults((*fault.Fault).IsNetwork), l.setUpNetwork(s))
 		for _, d := range s.Daemons {
 			err = errors.Join(err, d.endTwin())
 		}
@@ -107,7 +107,7 @@ func (l *Lab) Mend(ctx context.Context) error {
 				err = errors.Join(err, d.releaseDisk(ctx))
 			}
 			if d.currentState() == Paused {
-				err = errors.Join(err, d.resume(ctx))
+				err = errors.Join(err, l.resume(ctx, d))
 			}
 		}
 		return err

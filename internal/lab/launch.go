@@ -15,8 +15,8 @@ import (
 
 	"zeph/internal/disk/diskspace"
 	"zeph/internal/disk/durable"
+	"zeph/internal/fault"
 	"zeph/internal/net/clienttransport"
-	"zeph/internal/net/cutgate"
 	"zeph/internal/net/sockbuf"
 	"zeph/internal/run/realtime"
 )
@@ -84,12 +84,12 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	defer out.Close()
 
 	l.makeFaultList()
-	l.noteStart(d)
+	l.noteRunning(d)
 	cmd := s.Bin.command(context.Background(), d.Kind, slices.Concat([]string{"run"}, l.flags(s, d), socks.flags())...)
 	cmd.Dir = d.Folder
 	cmd.Stdout, cmd.Stderr = out, log
 	cmd.ExtraFiles = socks.files
-	cmd.Env = slices.Concat(s.environ(), processors(d, len(s.Daemons)), []string{cutgate.DirEnv + "=" + string(l.FaultList())}, placementEnv(d), d.Env)
+	cmd.Env = slices.Concat(s.environ(), processors(d, len(s.Daemons)), []string{fault.DirEnv + "=" + string(l.FaultList())}, placementEnv(d), d.Env)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: s.credential(d)}
 	if err := l.inDaemonNamespace(s, d, func() error { return d.start(cmd) }); err != nil {
 		return err
@@ -139,18 +139,22 @@ func (l *Lab) launch(s *state, d *Daemon) error {
 			return err
 		}
 	}
-	if len(s.Cuts) > 0 { // cuts may refer to the daemon's ports
-		if err := l.applyCuts(s); err != nil {
-			return err
-		}
+	if err := l.refreshFilter(s); err != nil {
+		return err
 	}
 	return l.startProcess(s, d, socks)
 }
 
-// pollReady waits until the daemon has written "ready" to its stdout.
+// isReady reports whether the daemon has written "ready" to its stdout.
+func (d *Daemon) isReady() bool {
+	out, _ := os.ReadFile(d.stdout())
+	return bytes.Contains(out, []byte("ready "+d.Name+"\n"))
+}
+
+// pollReady waits until the daemon is ready.
 func (d *Daemon) pollReady(ctx context.Context) error {
 	for {
-		if out, _ := os.ReadFile(d.stdout()); bytes.Contains(out, []byte("ready "+d.Name+"\n")) {
+		if d.isReady() {
 			return nil
 		}
 		if d.hasExited() {

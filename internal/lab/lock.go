@@ -56,9 +56,10 @@ func (l *Lab) update(ctx context.Context, change func(*state) error) error {
 	if err != nil {
 		return err
 	}
-	l.syncFaults(s)
+	l.adoptOldCuts(s)
+	l.endLapsedFaults(s)
 	err = change(s)
-	l.syncFaults(s)
+	l.endLapsedFaults(s)
 	saved := l.save(s)
 	if err == nil {
 		err = saved

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"zeph/internal/fault"
 	"zeph/internal/run/runninglab"
 )
 
@@ -29,8 +30,6 @@ const (
 	router  = "router"
 	gateway = "10.77.255.1" // the router's address on every link
 
-	// Clients is a name that stands for all clients in Cut.From.
-	Clients = "clients"
 	// In a lab with its own network, individual clients are named clientPrefix followed by a number from 0 to 255.
 	clientPrefix  = "client."
 	clientsSubnet = "10.77.1.0/24"
@@ -213,9 +212,9 @@ func removeStaleNetwork(l *Lab) error {
 
 // routerRules returns the router's rules for the cuts. Every packet between two nodes passes through the router, where
 // its addresses identify the sender and the receiver.
-func (s *state) routerRules() ([]string, error) {
+func (s *state) routerRules(cuts []fault.Fault) ([]string, error) {
 	var all CutRules
-	for _, c := range s.Cuts {
+	for _, c := range cuts {
 		packets, err := s.matchRouted(c)
 		if err != nil {
 			return nil, err
@@ -225,8 +224,8 @@ func (s *state) routerRules() ([]string, error) {
 	return all.All(), nil
 }
 
-func (s *state) matchRouted(c Cut) ([]string, error) {
-	of, err := s.cutAddress(c.Daemon)
+func (s *state) matchRouted(c fault.Fault) ([]string, error) {
+	of, err := s.cutAddress(c.Daemon())
 	if err != nil {
 		return nil, err
 	}
@@ -243,10 +242,10 @@ func (s *state) matchRouted(c Cut) ([]string, error) {
 	}
 	var rules []string
 	for _, other := range others {
-		if c.Direction != In {
+		if c.Way != fault.In {
 			rules = append(rules, "-p tcp -s "+of+" -d "+other)
 		}
-		if c.Direction != Out {
+		if c.Way != fault.Out {
 			rules = append(rules, "-p tcp -s "+other+" -d "+of)
 		}
 	}
@@ -255,7 +254,7 @@ func (s *state) matchRouted(c Cut) ([]string, error) {
 
 // cutAddress returns the address for one side of a cut.
 func (s *state) cutAddress(name string) (string, error) {
-	if name == Clients {
+	if name == fault.Clients {
 		return clientsSubnet, nil
 	}
 	return s.address(name)

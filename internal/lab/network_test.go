@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/fault"
 	"zeph/internal/test/testenv"
 )
 
@@ -18,18 +19,17 @@ func TestRouterRules(t *testing.T) {
 		s.add(&Daemon{Name: name, Kind: Kind(kind)})
 	}
 	for _, tt := range []struct {
-		cut  Cut
+		cut  fault.Fault
 		want []string
 	}{
-		{Cut{Daemon: "osd.0"}, []string{"-p tcp -s 10.77.2.0 -d 0.0.0.0/0 -j DROP", "-p tcp -s 0.0.0.0/0 -d 10.77.2.0 -j DROP"}},
-		{Cut{Daemon: "osd.0", From: []string{"osd.300"}, Direction: Out}, []string{"-p tcp -s 10.77.2.0 -d 10.77.3.44 -j DROP"}},
-		{Cut{Daemon: "mon.b", From: []string{Clients, "client.7"}, Direction: In, Refuse: true}, []string{
+		{fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, InFilter: true}, []string{"-p tcp -s 10.77.2.0 -d 0.0.0.0/0 -j DROP", "-p tcp -s 0.0.0.0/0 -d 10.77.2.0 -j DROP"}},
+		{fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, From: []string{"osd.300"}, Way: fault.Out, InFilter: true}, []string{"-p tcp -s 10.77.2.0 -d 10.77.3.44 -j DROP"}},
+		{fault.Fault{Verb: fault.Refuse, Side: []string{"mon.b"}, From: []string{fault.Clients, "client.7"}, Way: fault.In}, []string{
 			"-p tcp -s 10.77.1.0/24 -d 10.77.0.1 -j REJECT --reject-with tcp-reset",
 			"-p tcp -s 10.77.1.7 -d 10.77.0.1 -j REJECT --reject-with tcp-reset",
 		}},
 	} {
-		s.Cuts = []Cut{tt.cut}
-		if got, err := s.routerRules(); err != nil || !slices.Equal(got, tt.want) {
+		if got, err := s.routerRules([]fault.Fault{tt.cut}); err != nil || !slices.Equal(got, tt.want) {
 			t.Errorf("%v: %v\n%s\nwant\n%s", tt.cut, err, strings.Join(got, "\n"), strings.Join(tt.want, "\n"))
 		}
 	}
@@ -63,7 +63,7 @@ func TestNetns(t *testing.T) {
 	}
 	seen("client.0", "open")
 	seen("osd.1", "open")
-	must(l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"osd.1", "mon.a"}}))
+	must(l.Inject(ctx, fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, From: []string{"osd.1", "mon.a"}, InFilter: true}))
 	seen("client.0", "open")
 	seen("osd.1", "silence")
 	seen("mon.a", "silence")
@@ -73,14 +73,14 @@ func TestNetns(t *testing.T) {
 	seen("osd.1", "silence")
 	must(l.Mend(ctx))
 	seen("osd.1", "open")
-	must(l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{Clients}, Refuse: true}))
+	must(l.Inject(ctx, fault.Fault{Verb: fault.Refuse, Side: []string{"osd.0"}, From: []string{fault.Clients}}))
 	seen("client.0", "refused")
 	seen("osd.1", "open")
 	must(l.Mend(ctx))
 	seen("client.0", "open")
 	for want, err := range map[string]error{
-		"osd.7: no such daemon in this lab":    l.Cut(ctx, Cut{Daemon: "osd.7"}),
-		"osd.0: cannot be cut off from itself": l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"osd.0"}}),
+		"osd.7: no such daemon in this lab":    l.Inject(ctx, fault.Fault{Verb: fault.Cut, Side: []string{"osd.7"}, InFilter: true}),
+		"osd.0: cannot be cut off from itself": l.Inject(ctx, fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, From: []string{"osd.0"}, InFilter: true}),
 	} {
 		if err == nil || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)

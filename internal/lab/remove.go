@@ -53,7 +53,8 @@ func (l *Lab) removeOwnFiles(s *state) error {
 	// The state does not list the web UI of a copied lab, nor the files that release 0.12 kept for each daemon.
 	page, gates := l.newBeside(pageKind), string(l.FaultList())
 	files := slices.Concat([]string{page.Log(), page.stdout()}, matching(gates, "osd.*"), matching(gates, "mon.*"),
-		matching(gates, "faults.json*"), matching(gates, "injected.json*"), l.clientKeyrings(), []string{l.ClusterFile(), l.noteFile()})
+		matching(gates, "faults.json*"), matching(gates, "injected.json*"), matching(gates, "steps.json*"),
+		l.clientKeyrings(), []string{l.ClusterFile(), l.noteFile()})
 	for _, name := range realtime.KeyNames {
 		files = append(files, realtime.KeyringOf(l.ClusterFile(), name))
 	}

@@ -65,7 +65,7 @@ func (l *Lab) detour(ctx context.Context, name string, port int) error {
 			return err
 		}
 		d.Detour = port
-		return errors.Join(l.applyDetours(s), l.filter().Set(s.filterRules()))
+		return errors.Join(l.applyDetours(s), l.applyFilter(s))
 	})
 }
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 )
 
 // Replace gives a stopped OSD an empty disk. The monitors let the OSD rejoin only after "zeph osd replace" has declared
@@ -44,7 +44,7 @@ func (l *Lab) RemoveOSD(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)
 		listed, _ := l.FaultList().List() // if the list is unreadable, none of it applies
-		outlastsIt := func(f cutgate.Fault) bool {
+		outlastsIt := func(f fault.Fault) bool {
 			return f.IsNetwork() && f.Until.IsZero() && slices.Contains(slices.Concat(f.Side, f.From), name)
 		}
 		switch {

@@ -36,10 +36,11 @@ type state struct {
 	Home   runninglab.FolderID `json:"home,omitzero"`
 	CopyID string              `json:"copy_id,omitempty"` // the daemons' --copy-id; empty unless the lab is a copy
 
-	Groups int   `json:"groups,omitempty"` // first Unix group id assigned to the daemons; 0 if none are assigned
-	Keys   bool  `json:"keys,omitempty"`   // whether the daemons have keys
-	Netns  bool  `json:"netns,omitempty"`  // whether each daemon has a network namespace
-	Cuts   []Cut `json:"cuts,omitempty"`   // the rules of the packet filter
+	Groups int  `json:"groups,omitempty"` // first Unix group id assigned to the daemons; 0 if none are assigned
+	Keys   bool `json:"keys,omitempty"`   // whether the daemons have keys
+	Netns  bool `json:"netns,omitempty"`  // whether each daemon has a network namespace
+
+	OldCuts []oldCut `json:"cuts,omitempty"` // see adoptOldCuts
 
 	// Complete is set when the cluster first becomes healthy. While it is false, Up resumes the initial setup.
 	Complete bool          `json:"complete"`

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"zeph/internal/disk/durable"
+	"zeph/internal/fault"
 	"zeph/internal/run/realtime"
 	"zeph/internal/run/runninglab"
 )
@@ -279,6 +280,7 @@ func (u *startup) startAll(ctx context.Context) error {
 		return err
 	}
 	u.s.clearRules()
+	_ = u.l.FaultList().EndAll((*fault.Fault).IsFiltered) // if this fails, they are still listed, and can be healed
 	if err := u.l.setUpNetwork(u.s); err != nil {
 		return err
 	}
@@ -357,7 +359,7 @@ func (u *startup) cleanUp() error {
 	}
 	err := terminate(ctx, started, time.Second)
 	if u.s != nil {
-		err = errors.Join(err, u.l.removeNetworkFaults(u.s), u.l.removeNetwork())
+		err = errors.Join(err, u.l.removeFilter(u.s), u.l.removeNetwork())
 	}
 	if !u.isNew {
 		if u.s != nil && len(u.started) > 0 {

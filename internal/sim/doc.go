@@ -11,7 +11,7 @@
 // checkers verify the invariants, the clients' history and the final state. Running takes a run through these phases.
 // It is made of parts, each of which holds only parts that are listed below it; parts.go wires them together.
 //
-//	timeline   executes a scenario's steps, each with a stepper; narrator and gauge observe the run
+//	timeline   executes a scenario's steps, each with a stepRun; narrator and gauge observe the run
 //	settling   checks how the cluster comes to rest after those steps, if the scenario asks for it
 //	policyHost connects a user's policy to the cluster, through a client of its own
 //	injector   schedules the random faults; faultFuncs has one function for each kind

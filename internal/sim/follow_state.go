@@ -205,7 +205,7 @@ func (f *follower) blockedLinks() (all []pgview.BlockedLink) {
 			link := pgview.BlockedLink{From: from.name, To: to.name}
 			for _, p := range f.r.injector.partitions {
 				if p.blocks(from, to) {
-					link.Held, link.ReleaseOn, link.ReleaseFrom = p.verb == "hold", selectorsFor(p.near), selectorsFor(p.far)
+					link.Held, link.ReleaseOn, link.ReleaseFrom = p.step.Do == "hold", selectorsFor(p.near), selectorsFor(p.far)
 				}
 			}
 			all = append(all, link)

@@ -14,6 +14,7 @@ type linkFaults struct {
 	refuse    bool          // connections are closed and new ones refused
 	queueFull bool          // send queues are almost always full
 	delay     time.Duration // added to the latency
+	isLeast   bool          // delay comes from a step, and gives way to a longer one from another step
 	noCredit  bool          // delayed requests wait at their sender, which withdraws them if they time out
 	slow      *slowLink     // payloads queue for this link; may be nil
 	loss      int           // lost packets per million
@@ -59,6 +60,12 @@ func (w *World) Refuse(from, to *Node) {
 func (w *World) Delay(from, to *Node, d time.Duration) {
 	w.alterLink(from, to, func(f *linkFaults) { f.delay = d })
 	w.Note(from.name, "delay", to.name+" "+d.String())
+}
+
+// delayAtLeast is Delay for a step. Where the delays of steps overlap, the longest applies, as on real processes.
+func (w *World) delayAtLeast(from, to *Node, d time.Duration) {
+	w.alterLink(from, to, func(f *linkFaults) { f.isLeast = true })
+	w.Delay(from, to, d)
 }
 
 // Heal ends all faults on the link from one node to another.

@@ -71,7 +71,7 @@ func (l *Live) Put(s scenario.Step, content []byte) error {
 }
 
 // put writes the object of a put step through the operator's client.
-func (st *stepper) put(s *scenario.Step) {
+func (st *stepRun) put(s *scenario.Step) {
 	c, log := st.c, &st.clients.writes
 	data := log.content
 	log.content, log.stored = nil, log.stored+len(data)

@@ -66,12 +66,16 @@ func (l layers[F]) edit(do func(*F)) {
 }
 
 // sumOfLinkFaults returns the combined effect of all layers. If several layers set the same parameter, the newest layer
-// wins.
+// wins, except among the delays of steps.
 func sumOfLinkFaults(all layers[linkFaults]) (sum linkFaults) {
 	for _, l := range all {
 		f := l.faults
+		if f.isLeast && sum.isLeast {
+			f.delay = max(f.delay, sum.delay)
+		}
 		sum = linkFaults{
-			cut: sum.cut | f.cut, shrink: sum.shrink || f.shrink, loseHints: sum.loseHints || f.loseHints,
+			isLeast: f.isLeast || (sum.isLeast && f.delay == 0),
+			cut:     sum.cut | f.cut, shrink: sum.shrink || f.shrink, loseHints: sum.loseHints || f.loseHints,
 			refuse: sum.refuse || f.refuse, queueFull: sum.queueFull || f.queueFull,
 			noCredit: f.noCredit || sum.noCredit,
 			delay:    cmp.Or(f.delay, sum.delay), repeat: cmp.Or(f.repeat, sum.repeat), truncate: cmp.Or(f.truncate, sum.truncate),

@@ -17,7 +17,7 @@ var partLayers = [][]any{
 	{operator{}},
 	{injector{}, finalChecker{}},
 	{narrator{}, conditions{}, gauge{}, phaseMeter{}},
-	{stepper{}, timeline{}, policyHost{}},
+	{stepRun{}, timeline{}, policyHost{}},
 	{Running{}},
 	{follower{}},
 }

@@ -142,13 +142,13 @@ func (r *Running) reportStart() {
 }
 
 // change executes a change step.
-func (st *stepper) change(s *scenario.Step) {
+func (st *stepRun) change(s *scenario.Step) {
 	if err := st.applyPlan(s.To); err != nil {
 		st.violationOf(Unexpected, "not as expected", fmt.Sprintf("step %s: %v", s, err))
 	}
 }
 
-func (st *stepper) applyPlan(plan string) error {
+func (st *stepRun) applyPlan(plan string) error {
 	c := st.c
 	if c.real == nil {
 		return errors.New("it requires a scenario with a map")

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// stepper executes one step of a scenario.
-type stepper struct {
+// stepRun executes one step of a scenario.
+type stepRun struct {
 	*fault
 	story      *story
 	conditions *conditions
@@ -23,7 +23,7 @@ type stepper struct {
 }
 
 // takeStep applies a step to its selected nodes. It returns a function that undoes the step, or nil.
-func (st *stepper) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepRun) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
 	// The step is applied despite an obstacle, because some of its selectors may match.
 	st.effect.obstacle = st.obstacleTo(s, nodes)
 	if scenario.VerbNamed(s.Do).ByCommand {
@@ -33,47 +33,47 @@ func (st *stepper) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
 }
 
 // stepFunc implements one type of scenario step (a verb); see takeStep.
-type stepFunc func(st *stepper, s *scenario.Step, nodes []*Node) (undo func())
+type stepFunc func(st *stepRun, s *scenario.Step, nodes []*Node) (undo func())
 
 // stepFuncs implements each verb in scenario.Verbs that is not an operator command.
 var stepFuncs = map[string]stepFunc{
-	"add":     once(func(st *stepper, s *scenario.Step) { st.c.addOSDs(s) }),
-	"change":  once((*stepper).change),
-	"check":   once((*stepper).check),
-	"command": once((*stepper).command),
+	"add":     once((*stepRun).addOSDs),
+	"change":  once((*stepRun).change),
+	"check":   once((*stepRun).check),
+	"command": once((*stepRun).command),
 	"cut":     onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
-	"delay":   onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
+	"delay":   onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.delayAtLeast(a, b, s.By) }),
 	"drop":    onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.dropPackets(a, b, s.LostShare()) }),
-	"fill":    (*stepper).fill,
-	"get":     once((*stepper).get),
+	"fill":    (*stepRun).fill,
+	"get":     once((*stepRun).get),
 	"hang":    faultOnNodes(func(_ *scenario.Step, o *Node) { o.Hang() }),
-	"heal":    (*stepper).heal,
-	"hold":    (*stepper).holdLinks,
-	"kill":    onNodes(func(st *stepper, s *scenario.Step, o *Node) { st.c.hold(o); st.crash(o, s.Power) }, releaseNode),
-	"load":    (*stepper).switchLoad,
-	"lose":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.operator.loseDisk(o) }, nil),
+	"heal":    (*stepRun).heal,
+	"hold":    (*stepRun).holdLinks,
+	"kill":    onNodes(func(st *stepRun, s *scenario.Step, o *Node) { st.c.hold(o); st.crash(o, s.Power) }, releaseNode),
+	"load":    (*stepRun).switchLoad,
+	"lose":    onNodes(func(st *stepRun, _ *scenario.Step, o *Node) { st.operator.loseDisk(o) }, nil),
 	"pause":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
-	"purge":   (*stepper).purgeAll,
-	"put":     once((*stepper).put),
+	"purge":   (*stepRun).purgeAll,
+	"put":     once((*stepRun).put),
 	"refuse":  onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
-	"release": (*stepper).releaseLinks,
-	"resume":  onNodes(func(_ *stepper, _ *scenario.Step, o *Node) { o.Resume() }, nil),
-	"rot":     (*stepper).rot,
+	"release": (*stepRun).releaseLinks,
+	"resume":  onNodes(func(_ *stepRun, _ *scenario.Step, o *Node) { o.Resume() }, nil),
+	"rot":     (*stepRun).rot,
 	"slow":    faultOnNodes(func(s *scenario.Step, o *Node) { o.SlowDisk(s.By) }),
 	"start":   onNodes(releaseNode, nil),
 	"stick":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.stickDisk() }),
-	"stop":    onNodes(func(st *stepper, _ *scenario.Step, o *Node) { st.stop(o) }, releaseNode),
-	"strike":  once((*stepper).injectOnce),
-	"wait":    once(func(*stepper, *scenario.Step) {}),
+	"stop":    onNodes(func(st *stepRun, _ *scenario.Step, o *Node) { st.stop(o) }, releaseNode),
+	"strike":  once((*stepRun).injectOnce),
+	"wait":    once(func(*stepRun, *scenario.Step) {}),
 
-	"safe-stop": (*stepper).stopIfSafe,
+	"safe-stop": (*stepRun).stopIfSafe,
 }
 
-func releaseNode(st *stepper, _ *scenario.Step, o *Node) { st.release(o) }
+func releaseNode(st *stepRun, _ *scenario.Step, o *Node) { st.release(o) }
 
 // once returns the stepFunc for a verb that selects no nodes and cannot be undone.
-func once(do func(*stepper, *scenario.Step)) stepFunc {
-	return func(st *stepper, s *scenario.Step, _ []*Node) func() {
+func once(do func(*stepRun, *scenario.Step)) stepFunc {
+	return func(st *stepRun, s *scenario.Step, _ []*Node) func() {
 		do(st, s)
 		return nil
 	}
@@ -81,8 +81,8 @@ func once(do func(*stepper, *scenario.Step)) stepFunc {
 
 // onNodes returns the stepFunc for a verb that applies the same action to each node. undo is nil if the action cannot
 // be undone.
-func onNodes(do, undo func(*stepper, *scenario.Step, *Node)) stepFunc {
-	return func(st *stepper, s *scenario.Step, nodes []*Node) func() {
+func onNodes(do, undo func(*stepRun, *scenario.Step, *Node)) stepFunc {
+	return func(st *stepRun, s *scenario.Step, nodes []*Node) func() {
 		for _, o := range nodes {
 			do(st, s, o)
 		}
@@ -99,7 +99,7 @@ func onNodes(do, undo func(*stepper, *scenario.Step, *Node)) stepFunc {
 
 // faultOnNodes returns the stepFunc for a verb that injects the same lasting fault into each node.
 func faultOnNodes(do func(*scenario.Step, *Node)) stepFunc {
-	return func(st *stepper, s *scenario.Step, nodes []*Node) func() {
+	return func(st *stepRun, s *scenario.Step, nodes []*Node) func() {
 		return st.c.w.inject(func() {
 			for _, o := range nodes {
 				do(s, o)
@@ -111,26 +111,22 @@ func faultOnNodes(do func(*scenario.Step, *Node)) stepFunc {
 // onLinks returns the stepFunc for a verb that injects a fault into the links between two groups of nodes. The do
 // callback is called for each direction of each link.
 func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
-	return func(st *stepper, s *scenario.Step, nodes []*Node) func() {
+	return func(st *stepRun, s *scenario.Step, nodes []*Node) func() {
 		w := st.c.w
 		from := st.c.nodesNamed(st.layout().OtherSide(s, namesOf(nodes)))
-		st.requireLinks(nodes, from)
-		end := w.inject(func() {
-			eachPair(nodes, from, func(a, b *Node) {
-				if s.Way != "in" {
-					do(w, s, a, b)
-				}
-				if s.Way != "out" {
-					do(w, s, b, a)
-				}
-			})
+		return st.startPartition(s, nodes, nodes, from, func(a, b *Node) {
+			if s.Way != "in" {
+				do(w, s, a, b)
+			}
+			if s.Way != "out" {
+				do(w, s, b, a)
+			}
 		})
-		return st.trackPartition(s, nodes, nodes, from, end)
 	}
 }
 
 // requireLinks records that a step has no effect unless there is a link between its two sides.
-func (st *stepper) requireLinks(near, far []*Node) {
+func (st *stepRun) requireLinks(near, far []*Node) {
 	st.effect.await(1, "nothing is on the other side")
 	eachPair(near, far, func(_, _ *Node) { st.effect.achieved = 1 })
 }
@@ -147,7 +143,7 @@ func eachPair(side, other []*Node, do func(a, b *Node)) {
 }
 
 // operate executes a step that consists of operator commands, sending them in OSD id order.
-func (st *stepper) operate(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepRun) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
 	switch {
 	case s.Outcome == scenario.Rejected: // the checkers must not expect the change
@@ -170,21 +166,21 @@ func (st *stepper) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 }
 
 // check reports a violation unless the step's condition holds.
-func (st *stepper) check(s *scenario.Step) {
+func (st *stepRun) check(s *scenario.Step) {
 	if !st.conditions.holds(s.That) {
 		st.violationOf(Unexpected, "not as expected", fmt.Sprintf("check that %s: it does not hold: %s", s.That, st.conditions.describeState(s.That)))
 	}
 }
 
 // injectOnce injects the random fault that a step names.
-func (st *stepper) injectOnce(s *scenario.Step) {
+func (st *stepRun) injectOnce(s *scenario.Step) {
 	st.strike = &Strike{Kind: s.Random, Number: 1, At: st.c.w.now - st.c.began, fromScenario: true}
 	st.effect.strike, st.effect.why = st.strike, "the fault found nothing to strike"
 	st.execute()
 }
 
 // release restarts a node that hold has kept down, or the client that runs on it.
-func (st *stepper) release(o *Node) {
+func (st *stepRun) release(o *Node) {
 	for _, cl := range st.clients.all {
 		if cl.n == o {
 			cl.restart()
@@ -194,7 +190,7 @@ func (st *stepper) release(o *Node) {
 }
 
 // crash kills a process. If it is a client, the outcome of its in-flight operations becomes unknown.
-func (st *stepper) crash(o *Node, power bool) {
+func (st *stepRun) crash(o *Node, power bool) {
 	for _, cl := range st.clients.all {
 		if cl.n == o {
 			cl.crash()
@@ -216,7 +212,7 @@ func (n *Node) stickDisk() {
 // fill shrinks disks until their utilization reaches the percentage that the step specifies. It keeps resizing the
 // disks to hold that percentage, because they are then so small that a few more writes would fill them completely. It
 // returns a function that restores the original sizes.
-func (st *stepper) fill(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepRun) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	share := uint64(s.Share())
 	full := true
 	var keep func()
@@ -240,7 +236,7 @@ func (st *stepper) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 }
 
 // rot corrupts as many of the OSDs' disks as the fault budget allows.
-func (st *stepper) rot(_ *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepRun) rot(_ *scenario.Step, nodes []*Node) (undo func()) {
 	corrupted := 0
 	for _, o := range nodes {
 		if st.corruptOn(o) {
@@ -252,7 +248,7 @@ func (st *stepper) rot(_ *scenario.Step, nodes []*Node) (undo func()) {
 }
 
 // corruptOn corrupts a block of one object on an OSD's disk, provided that the object's other replicas are intact.
-func (st *stepper) corruptOn(o *Node) (isCorrupt bool) {
+func (st *stepRun) corruptOn(o *Node) (isCorrupt bool) {
 	c := st.c
 	if st.budget.hasFaultyDisk() || !c.allIntact() {
 		st.noEffect("nothing rots on " + o.name + ": other replicas may be corrupt or missing")
@@ -271,7 +267,7 @@ func (st *stepper) corruptOn(o *Node) (isCorrupt bool) {
 }
 
 // corruptIn corrupts an object in one placement group, and reports whether it found a suitable one.
-func (st *stepper) corruptIn(o *Node, span store.Span, acting []*Node) bool {
+func (st *stepRun) corruptIn(o *Node, span store.Span, acting []*Node) bool {
 	from, to := span.Bounds()
 	items, _, err := o.Store().List(from, to, 0)
 	if err != nil {
@@ -293,7 +289,7 @@ func (st *stepper) corruptIn(o *Node, span store.Span, acting []*Node) bool {
 }
 
 // recordPoolChange tells the checkers that a step changes a pool's size, min_size or lease duration.
-func (st *stepper) recordPoolChange(s *scenario.Step) {
+func (st *stepRun) recordPoolChange(s *scenario.Step) {
 	p := &st.c.pools[0]
 	for i := range st.c.pools {
 		if st.c.pools[i].Name == s.Pool {
@@ -317,7 +313,7 @@ func (st *stepper) recordPoolChange(s *scenario.Step) {
 }
 
 // switchLoad stops or restarts the clients' operations.
-func (st *stepper) switchLoad(s *scenario.Step, _ []*Node) (undo func()) {
+func (st *stepRun) switchLoad(s *scenario.Step, _ []*Node) (undo func()) {
 	st.clients.setIdle(s.To == "off")
 	return func() { st.clients.setIdle(s.To == "on") }
 }

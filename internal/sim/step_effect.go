@@ -59,14 +59,14 @@ func (e *effect) isNone() bool {
 func (e *effect) reason() string { return cmp.Or(e.obstacle, e.why) }
 
 // noEffect records why a step has had no effect.
-func (st *stepper) noEffect(why string) {
+func (st *stepRun) noEffect(why string) {
 	st.effect.await(1, why)
 	st.operator.setback = why
 	st.story.narrate("sim", why)
 }
 
 // obstacleTo returns why a step cannot act on the nodes that it has selected, or "".
-func (st *stepper) obstacleTo(s *scenario.Step, nodes []*Node) string {
+func (st *stepRun) obstacleTo(s *scenario.Step, nodes []*Node) string {
 	c, l := st.c, st.layout()
 	for _, t := range slices.Concat(s.Selectors(), s.From) {
 		switch {

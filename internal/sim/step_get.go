@@ -16,7 +16,7 @@ import (
 )
 
 // get reads the object of a get step, and tells the result in the run's story.
-func (st *stepper) get(s *scenario.Step) {
+func (st *stepRun) get(s *scenario.Step) {
 	c, cl := st.c, st.operator.client
 	if s.Selectors().Has(scenario.Clients) {
 		cl = st.clients.all[0]
@@ -56,7 +56,7 @@ type stepOperation struct {
 const keptOperations = 8
 
 // beginOperation records that a step starts to read or write an object. The result records how that ends.
-func (st *stepper) beginOperation(cl *client, verb string, object objecter.Object, written []byte) (end func(read []byte, err error)) {
+func (st *stepRun) beginOperation(cl *client, verb string, object objecter.Object, written []byte) (end func(read []byte, err error)) {
 	log := &st.clients.writes
 	log.changes++
 	op := &stepOperation{Operation: pgview.Operation{Number: int(log.changes), Client: cl.n.name, Verb: verb, Object: object.Name}}

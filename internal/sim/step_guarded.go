@@ -25,7 +25,7 @@ const (
 )
 
 // command sends a step's command once.
-func (st *stepper) command(s *scenario.Step) {
+func (st *stepRun) command(s *scenario.Step) {
 	st.effect.awaitReplies(1)
 	st.operator.repeatCommand(func(err error) (retry bool) {
 		st.effect.noteReply(err)
@@ -41,13 +41,13 @@ func idsArgument(nodes ...*Node) wire.Setting {
 	return wire.Setting{Name: "ids", Value: strings.Join(ids, ",")}
 }
 
-func (st *stepper) stop(o *Node) {
+func (st *stepRun) stop(o *Node) {
 	st.c.hold(o)
 	o.Put(core.Stop{})
 }
 
 // stopIfSafe stops OSDs if ok-to-stop agrees.
-func (st *stepper) stopIfSafe(_ *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepRun) stopIfSafe(_ *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
 	// The monitors take a moment to learn of a stop, so an operator waits for that before asking about the next one.
 	isUnnoticed := func(o *Node) bool { return c.state().Map().IsUp(osdmap.OSDID(slices.Index(c.osds, o))) }
@@ -71,7 +71,7 @@ func (st *stepper) stopIfSafe(_ *scenario.Step, nodes []*Node) (undo func()) {
 }
 
 // checkServing checks that each of some PGs is active at some time before the deadline while the OSDs are down.
-func (st *stepper) checkServing(stopped []*Node, waiting []osdmap.PGID, deadline time.Duration) {
+func (st *stepRun) checkServing(stopped []*Node, waiting []osdmap.PGID, deadline time.Duration) {
 	c := st.c
 	c.w.After(time.Second, func() {
 		waiting = slices.DeleteFunc(waiting, func(id osdmap.PGID) bool { return scenario.HasWord(c.pgState(id), "active") })
@@ -86,7 +86,7 @@ func (st *stepper) checkServing(stopped []*Node, waiting []osdmap.PGID, deadline
 }
 
 // purgeAll purges each OSD when that is safe. If the step is meant to be rejected, it only asks the guard.
-func (st *stepper) purgeAll(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepRun) purgeAll(s *scenario.Step, nodes []*Node) (undo func()) {
 	const why = "safe-to-destroy does not agree"
 	if s.Outcome != scenario.Rejected {
 		st.effect.await(len(nodes), why+" before the run ends")
@@ -110,7 +110,7 @@ func (st *stepper) purgeAll(s *scenario.Step, nodes []*Node) (undo func()) {
 
 // purgeWhenSafe waits for safe-to-destroy, and then stops an OSD and erases its disk, as the guard's yes allows. The
 // fault budget is not charged, so any data that this loses is a violation.
-func (st *stepper) purgeWhenSafe(o *Node) {
+func (st *stepRun) purgeWhenSafe(o *Node) {
 	c := st.c
 	answer, err := lookAtLeader[*status.SafeToDestroy](c, "osd safe-to-destroy", idsArgument(o))
 	switch {
@@ -131,7 +131,7 @@ func (st *stepper) purgeWhenSafe(o *Node) {
 
 // purge purges a stopped OSD, and starts it with an empty disk. The monitors may reject that while PGs peer or are
 // degraded, but not for longer than guardPatience while all PGs merely move.
-func (st *stepper) purge(o *Node, deadline time.Duration) {
+func (st *stepRun) purge(o *Node, deadline time.Duration) {
 	c := st.c
 	st.operator.command(func(d objecter.Done) {
 		isDegraded := func(id osdmap.PGID) bool {

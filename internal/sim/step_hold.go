@@ -10,21 +10,19 @@ import (
 
 // holdLinks stalls the connections from one side to the other, as lost packets do: the messages stay in order, and a
 // connection that is stalled for too long is reset.
-func (st *stepper) holdLinks(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepRun) holdLinks(s *scenario.Step, nodes []*Node) (undo func()) {
 	w := st.c.w
 	near, far := st.sidesOf(s, nodes)
-	st.requireLinks(near, far)
-	end := w.inject(func() { eachPair(near, far, func(a, b *Node) { w.Cut(a, b, wire.AllClasses) }) })
-	return st.trackPartition(s, nodes, near, far, end)
+	return st.startPartition(s, nodes, near, far, func(a, b *Node) { w.Cut(a, b, wire.AllClasses) })
 }
 
 // releaseLinks ends the link faults of the earlier steps that had exactly these two sides.
-func (st *stepper) releaseLinks(s *scenario.Step, nodes []*Node) (undo func()) {
+func (st *stepRun) releaseLinks(s *scenario.Step, nodes []*Node) (undo func()) {
 	near, far := st.sidesOf(s, nodes)
 	on, from, isReleased := selectorsFor(near), selectorsFor(far), false
 	for _, p := range slices.Clone(st.partitions) {
 		if selectorsFor(p.near) == on && selectorsFor(p.far) == from {
-			p.end()
+			st.narrow(p, p.near)
 			isReleased = true
 		}
 	}
@@ -36,7 +34,7 @@ func (st *stepper) releaseLinks(s *scenario.Step, nodes []*Node) (undo func()) {
 
 // sidesOf returns the two sides of a hold or release step. For these steps, `clients` includes the client that
 // executes put and get steps.
-func (st *stepper) sidesOf(s *scenario.Step, nodes []*Node) (near, far []*Node) {
+func (st *stepRun) sidesOf(s *scenario.Step, nodes []*Node) (near, far []*Node) {
 	near, far = slices.Clone(nodes), st.c.nodesNamed(st.layout().OtherSide(s, namesOf(nodes)))
 	if s.Selectors().Has(scenario.Clients) {
 		near = append(near, st.operator.n)
@@ -63,5 +61,5 @@ func selectorsFor(nodes []*Node) string {
 func (p *partition) blocks(from, to *Node) bool {
 	isOut := p.way != "in" && slices.Contains(p.near, from) && slices.Contains(p.far, to)
 	isIn := p.way != "out" && slices.Contains(p.far, from) && slices.Contains(p.near, to)
-	return !onlyDelays(p.verb) && (isOut || isIn)
+	return !onlyDelays(p.step.Do) && (isOut || isIn)
 }

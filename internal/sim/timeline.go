@@ -130,7 +130,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	c, verb := t.c, scenario.VerbNamed(s.Do)
 	e := &effect{wanted: 1, achieved: 1}
 	t.effects = append(t.effects, e)
-	st := &stepper{t.injector.newFault("step/"+strconv.Itoa(t.next), nil), t.story, t.conditions, t.gauge, e}
+	st := &stepRun{t.injector.newFault("step/"+strconv.Itoa(t.next), nil), t.story, t.conditions, t.gauge, e}
 	t.lastTaken, t.busyUntil = c.w.now, max(t.busyUntil, c.w.now+s.For)
 	nodes := c.nodesNamed(st.layout().Targets(s)) // select only once, because `any osd` is random
 	selected := describeSelected(s, nodes)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/sim"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/test/programs"
@@ -142,7 +143,10 @@ func pastOnLab(t *testing.T, l *lab) {
 // replayOfLab kills a primary and starts it again. In the simulator, where the PG has other OSDs, the exported scenario
 // must do the same to the same OSD.
 func replayOfLab(t *testing.T, l *lab) {
-	at, _ := l.serve(t, "--cluster", l.clusterFile(), "--listen", "127.0.0.1:0") // it has no earlier steps
+	if err := fault.Dir(filepath.Join(l.dir, "cuts")).Clear(); err != nil { // forgets the earlier steps
+		t.Fatal(err)
+	}
+	at, _ := l.serve(t, "--cluster", l.clusterFile(), "--listen", "127.0.0.1:0")
 	p := newTab(t, 1366, 768)
 	p.open(at + "/#token=" + l.token)
 	p.activate(button("header", "copy as scenario"))

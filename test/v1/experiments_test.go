@@ -10,7 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
+	"zeph/internal/lab"
 )
 
 // TestPolicies runs a release's example policies in the current simulator, with the release's own module for the policy
@@ -90,6 +91,42 @@ func TestAbandonedRun(t *testing.T) {
 	abandonRun(t, previous.programs(t), state).checkClean(state)
 }
 
+// TestInjectedFaults has the previous release inject each kind of fault into its lab. The current zeph must list and heal
+// them all while that release's daemons are still running.
+func TestInjectedFaults(t *testing.T) {
+	begin(t)
+	old, now, state := previous.programs(t), current.programs(t), t.TempDir()
+	flags := []string{"--mons", "1", "--osds", "4", "--hosts", "4", "--no-page"}
+	faults := map[string]string{
+		"chaos cut 0 1 --for 1h":               "osd.0, osd.1 partitioned from all other daemons and clients, for ",
+		"lab osd cut 1 --from mon.a":           "osd.1 partitioned from mon.a, until it is healed",
+		"chaos delay 0 --by 7ms --from others": "osd.0 delayed by 7ms",
+		"chaos kill 2":                         "osd.2 killed",
+		"chaos pause 3 --hidden":               "osd.3 paused",
+	}
+	if lab.CanCut("127.0.0.1") == nil {
+		flags = append(flags, "--cuts")
+		faults["chaos refuse 0 --from osd.1"] = "osd.0 refusing connections to and from osd.1"
+		faults["lab osd cut 1 --large"] = "osd.1 losing large packets"
+		faults["lab osd cut 0 --port cluster.data"] = "osd.0 blocked at cluster.data"
+	}
+	c := startReleased(t, old, flags...)
+	for line := range faults {
+		c.run(old.zeph(), strings.Fields(line)...)
+	}
+	listed := string(run(t, c.chaos(now, state, "faults", "--reveal")))
+	for line, want := range faults {
+		if !strings.Contains(listed, want) || strings.Count(listed, "\n") != len(faults) {
+			t.Errorf("after zeph %s, expected %q among %d faults:\n%s", line, want, len(faults), listed)
+		}
+	}
+	run(t, c.chaos(now, state, "heal"))
+	if left := run(t, c.chaos(now, state, "faults", "--reveal")); !bytes.Contains(left, []byte("no fault")) {
+		t.Errorf("after healing: %s", left)
+	}
+	c.waitHealthy(0)
+}
+
 // TestChaosJournals has the current zeph undo the changes in the journal of a release's chaos run, after the lab has
 // been restarted. It must also understand the release's lists of faults.
 func TestChaosJournals(t *testing.T) { forEachRecorded(t, "chaos", v06, testChaosJournals) }
@@ -109,7 +146,7 @@ func testChaosJournals(t *testing.T, r release) {
 		must(t, command(dir, "cp", injectedName, string(c.FaultList())))
 		events, err := c.FaultList().Events()
 		must(t, err)
-		isPause := func(e cutgate.Event) bool { return strings.Contains(e.Text, "osd.1 paused") }
+		isPause := func(e fault.Event) bool { return strings.Contains(e.Text, "osd.1 paused") }
 		if !slices.ContainsFunc(events, isPause) {
 			t.Errorf("the pause is not among the events: %v", events)
 		}

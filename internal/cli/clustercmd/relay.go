@@ -15,8 +15,8 @@ import (
 	"zeph/internal/cli/clustercmd/relay"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/disk/private"
+	"zeph/internal/fault"
 	"zeph/internal/net/auth"
-	"zeph/internal/net/cutgate"
 	"zeph/internal/net/socks"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
@@ -58,7 +58,7 @@ func relayCommand(a *app.App) *cobra.Command {
 			return errors.Join(err, l.Close())
 		}
 		cfg.Cluster, cfg.Logger = file, slog.New(slog.NewTextHandler(a.Stderr, nil))
-		cfg.Faults = cutgate.Dir(os.Getenv(cutgate.DirEnv))
+		cfg.Faults = fault.Dir(os.Getenv(fault.DirEnv))
 		return relay.Run(cmd.Context(), l, cfg)
 	})
 	cmd.Long = `Run a SOCKS5 proxy that connects only to this cluster's monitors and to the public addresses of the

@@ -13,8 +13,8 @@ import (
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos"
-	"zeph/internal/net/cutgate"
 	"zeph/internal/text/units"
 	"zeph/pkg/client"
 )
@@ -39,6 +39,9 @@ The fault lasts until "zeph chaos heal", or until the daemon restarts.`
 --cuts allows it. The fault lasts until "zeph chaos heal".`
 )
 
+// defaultSlowdown is how much longer each commit to a slow disk takes.
+const defaultSlowdown = 300 * time.Millisecond
+
 // faultVerb describes a command that injects a fault.
 type faultVerb struct {
 	name, short, help, example string
@@ -48,22 +51,22 @@ type faultVerb struct {
 }
 
 var faultVerbs = []faultVerb{
-	{name: cutgate.Kill, short: "Kill daemons of your cluster with SIGKILL, as in a crash", help: processHelp,
+	{name: fault.Kill, short: "Kill daemons of your cluster with SIGKILL, as in a crash", help: processHelp,
 		example: "  zeph chaos kill osd.3\n  zeph chaos kill h1"},
-	{name: cutgate.Stop, short: "Stop daemons of your cluster gracefully, with SIGTERM", help: processHelp,
+	{name: fault.Stop, short: "Stop daemons of your cluster gracefully, with SIGTERM", help: processHelp,
 		example: "  zeph chaos stop leader"},
-	{name: cutgate.Pause, short: "Freeze daemons of your cluster, whose connections stay open", help: processHelp,
+	{name: fault.Pause, short: "Freeze daemons of your cluster, whose connections stay open", help: processHelp,
 		example: "  zeph chaos pause leader\n  zeph chaos pause primary of pg 1.0"},
-	{name: cutgate.Cut, short: "Partition daemons of your cluster for a while", help: gateHelp,
+	{name: fault.Cut, short: "Partition daemons of your cluster for a while", help: gateHelp,
 		example: "  zeph chaos cut h1\n  zeph chaos cut leader --from mons --for 30s\n  zeph chaos cut osd.0 --from others --way out"},
-	{name: cutgate.Delay, short: "Delay the messages of daemons of your cluster for a while", help: gateHelp,
+	{name: fault.Delay, short: "Delay the messages of daemons of your cluster for a while", help: gateHelp,
 		example: "  zeph chaos delay osd.2 --by 450ms\n  zeph chaos delay r2 --from r1 --by 40ms --for 1h",
 		by:      200 * time.Millisecond, byHelp: "latency to add in each direction"},
-	{name: cutgate.Refuse, short: "Reset and refuse the connections of daemons, as a firewall may", help: filterHelp,
+	{name: fault.Refuse, short: "Reset and refuse the connections of daemons, as a firewall may", help: filterHelp,
 		example: "  zeph chaos refuse osd.2 --from mons"},
-	{name: cutgate.Slow, short: "Make each commit to the disks of daemons take longer", help: diskHelp,
-		example: "  zeph chaos slow osd.2 --by 500ms", by: 300 * time.Millisecond, byHelp: "latency to add to each commit"},
-	{name: cutgate.Stick, short: "Make the disks of daemons hang, so that writes never complete", help: diskHelp,
+	{name: fault.Slow, short: "Make each commit to the disks of daemons take longer", help: diskHelp,
+		example: "  zeph chaos slow osd.2 --by 500ms", by: defaultSlowdown, byHelp: "latency to add to each commit"},
+	{name: fault.Stick, short: "Make the disks of daemons hang, so that writes never complete", help: diskHelp,
 		example: "  zeph chaos stick osd.2"},
 }
 
@@ -79,12 +82,12 @@ func faultCommands(a *app.App) (all []*cobra.Command) {
 }
 
 func startFaultCommand(a *app.App, verb faultVerb) *cobra.Command {
-	f := cutgate.Fault{Verb: verb.name, Delay: verb.by}
-	expires := verb.name == cutgate.Cut || verb.name == cutgate.Delay
+	f := fault.Fault{Verb: verb.name, Delay: verb.by}
+	expires := fault.GatesMake(verb.name)
 	var duration time.Duration
 	start := onUserCluster(a, func(cmd *cobra.Command, u *chaos.UserCluster, _ []string) error {
 		a.OnInterrupt("listing the fault", "may leave a fault that zeph chaos heal does not know of")
-		result, err := u.Inject(cmd.Context(), f, duration)
+		result, err := u.Start(cmd.Context(), f, duration)
 		for _, name := range result.Skipped {
 			a.Warn("%s is not running, so it is left as it is", name)
 		}
@@ -103,16 +106,16 @@ func startFaultCommand(a *app.App, verb faultVerb) *cobra.Command {
 			f.Way = ""
 		}
 		switch {
-		case f.Way != "" && f.Way != cutgate.In && f.Way != cutgate.Out:
+		case f.Way != "" && f.Way != fault.In && f.Way != fault.Out:
 			return cmdline.Usagef(cmd, "--way %q: expected in, out or both", f.Way)
 		case !expires && cmd.Flags().Changed("for"):
-			return cmdline.Usagef(cmd, "--for: only cut and delay end by themselves; end this fault with %s", cutgate.HealCommand)
+			return cmdline.Usagef(cmd, "--for: only cut and delay end by themselves; end this fault with %s", fault.HealCommand)
 		case duration <= 0:
 			return cmdline.Usagef(cmd, "--for %v: expected a positive duration, such as 30s or 2h", duration)
 		case len(f.From) == 0 && cmd.Flags().Changed("from"):
 			return cmdline.Usagef(cmd, "--from is empty: expected daemons, such as osd.1,mon.a,h2")
 		case !expires:
-			duration = cutgate.UntilHealed
+			duration = fault.UntilHealed
 		}
 		return start(cmd, args)
 	})
@@ -120,7 +123,7 @@ func startFaultCommand(a *app.App, verb faultVerb) *cobra.Command {
 	cmd.Long, cmd.Example = verb.short+"."+whoHelp+verb.help, verb.example
 	flags := cmd.Flags()
 	flags.BoolVar(&f.Hidden, "hidden", false, "keep the fault out of the status, the web UI and the log until it ends, for an exercise in diagnosis")
-	flags.DurationVar(&duration, "for", cutgate.DefaultDuration, "how long the fault lasts")
+	flags.DurationVar(&duration, "for", fault.DefaultDuration, "how long the fault lasts")
 	flags.Lookup("for").Hidden = !expires // it is there to be rejected with an explanation
 	if verb.by > 0 {
 		addLatencyFlag(cmd, &f.Delay, verb.byHelp)
@@ -176,18 +179,18 @@ func listFaultsCommand(a *app.App) *cobra.Command {
 }
 
 // withoutHidden returns the faults that may be shown, and warns if there are others.
-func withoutHidden(a *app.App, faults []cutgate.Fault) []cutgate.Fault {
-	if slices.ContainsFunc(faults, func(f cutgate.Fault) bool { return f.Hidden }) {
+func withoutHidden(a *app.App, faults []fault.Fault) []fault.Fault {
+	if slices.ContainsFunc(faults, func(f fault.Fault) bool { return f.Hidden }) {
 		a.Warn("a hidden fault is active; to see it: zeph chaos faults --reveal")
 	}
-	return cutgate.Visible(faults)
+	return fault.Visible(faults)
 }
 
 func healCommand(a *app.App) *cobra.Command {
 	const short = "Undo all injected faults, or the ones that concern some daemons"
 	cmd := cmdline.Verb("heal [WHO...]", short, cobra.ArbitraryArgs,
 		onUserCluster(a, func(cmd *cobra.Command, u *chaos.UserCluster, args []string) error {
-			result, errUndo := u.Undo(cmd.Context(), args...)
+			result, errUndo := u.Heal(cmd.Context(), args...)
 			if errUndo != nil && len(result.Healed) == 0 {
 				return errUndo
 			}

@@ -10,22 +10,22 @@ import (
 	"time"
 
 	"zeph/internal/cli/render"
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos"
-	"zeph/internal/net/cutgate"
 )
 
 // shown returns faults for a command's output: never nil, and without what only identifies a process.
-func shown(faults []cutgate.Fault) []cutgate.Fault {
-	all := []cutgate.Fault{}
+func shown(faults []fault.Fault) []fault.Fault {
+	all := []fault.Fault{}
 	for _, f := range faults {
-		f.Incarnation, f.Container = 0, ""
+		f.Incarnation, f.Container, f.Queue = 0, "", 0
 		all = append(all, f)
 	}
 	return all
 }
 
 // faultLine describes a fault and when it ends.
-func faultLine(f cutgate.Fault) string {
+func faultLine(f fault.Fault) string {
 	line := render.Plain(f.String()) + ", " + f.Ending(time.Now())
 	if f.Hidden {
 		line += " (hidden)"
@@ -35,28 +35,28 @@ func faultLine(f cutgate.Fault) string {
 
 // startedFault is the result of a command that injects a fault.
 type startedFault struct {
-	cutgate.Fault                 // for all daemons that were hit
-	OtherSide     []string        `json:"other_side,omitempty"`
-	Replaced      []cutgate.Fault `json:"replaced,omitempty"`
+	fault.Fault               // for all daemons that were hit
+	OtherSide   []string      `json:"other_side,omitempty"`
+	Replaced    []fault.Fault `json:"replaced,omitempty"`
 	// OutweighedBy lists the partitions and longer delays that apply to some of the same messages as a new delay.
-	OutweighedBy []cutgate.Fault `json:"outweighed_by,omitempty"`
+	OutweighedBy []fault.Fault `json:"outweighed_by,omitempty"`
 
-	each        []cutgate.Fault // as they are listed
-	namesOthers bool            // OtherSide is complete, and says more than the fault's description
+	each        []fault.Fault // as they are listed
+	namesOthers bool          // OtherSide is complete, and says more than the fault's description
 }
 
 func newStartedFault(result *chaos.Injected) *startedFault {
-	s := &startedFault{each: shown(result.Started), Replaced: shown(cutgate.Visible(result.Replaced))}
-	slices.SortFunc(s.each, func(a, b cutgate.Fault) int { return chaos.CompareNames(a.Side[0], b.Side[0]) })
+	s := &startedFault{each: shown(result.Started), Replaced: shown(fault.Visible(result.Replaced))}
+	slices.SortFunc(s.each, func(a, b fault.Fault) int { return fault.CompareNames(a.Side[0], b.Side[0]) })
 	s.Fault, s.Side = s.each[0], nil
 	for _, f := range s.each {
 		s.Side = append(s.Side, f.Side...)
 	}
 	if s.IsGated() {
 		s.OtherSide = s.Fault.OtherSide(result.Daemons)
-		s.namesOthers = len(s.From) == 0 && result.Daemons != nil
+		s.namesOthers = slices.Contains(s.Peers(), fault.Others) && result.Daemons != nil
 	}
-	for _, other := range shown(cutgate.Visible(result.Others)) {
+	for _, other := range shown(fault.Visible(result.Others)) {
 		if s.isOutweighedBy(&other) {
 			s.OutweighedBy = append(s.OutweighedBy, other)
 		}
@@ -64,9 +64,9 @@ func newStartedFault(result *chaos.Injected) *startedFault {
 	return s
 }
 
-func (s *startedFault) isOutweighedBy(other *cutgate.Fault) bool {
-	isStronger := other.IsPartition() || (other.Verb == cutgate.Delay && other.Delay > s.Delay)
-	if s.Verb != cutgate.Delay || !isStronger {
+func (s *startedFault) isOutweighedBy(other *fault.Fault) bool {
+	isStronger := other.IsPartition() || (other.Verb == fault.Delay && other.Delay > s.Delay)
+	if s.Verb != fault.Delay || !isStronger {
 		return false
 	}
 	sharesLink := func(from, to string) bool { return s.Affects(from, to) && other.Affects(from, to) }
@@ -89,13 +89,13 @@ func (s *startedFault) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "where they overlap, this still applies instead: %s\n", faultLine(f))
 	}
 	if s.Until.IsZero() {
-		fmt.Fprintf(w, "to end it: %s\n", cutgate.HealCommand)
+		fmt.Fprintf(w, "to end it: %s\n", fault.HealCommand)
 		return
 	}
-	fmt.Fprintf(w, "it ends at %s; to end it sooner: %s\n", s.Until.Local().Format(time.TimeOnly), cutgate.HealCommand)
+	fmt.Fprintf(w, "it ends at %s; to end it sooner: %s\n", s.Until.Local().Format(time.TimeOnly), fault.HealCommand)
 }
 
-type activeFaults []cutgate.Fault
+type activeFaults []fault.Fault
 
 func (all activeFaults) WriteText(w *bufio.Writer) {
 	if len(all) == 0 {
@@ -107,10 +107,10 @@ func (all activeFaults) WriteText(w *bufio.Writer) {
 }
 
 type healedFaults struct {
-	Healed  []cutgate.Fault `json:"healed"`
-	Removed []cutgate.Fault `json:"removed,omitempty"`
-	Run     string          `json:"abandoned_run,omitempty"`
-	Left    []cutgate.Fault `json:"left"`
+	Healed  []fault.Fault `json:"healed"`
+	Removed []fault.Fault `json:"removed,omitempty"`
+	Run     string        `json:"abandoned_run,omitempty"`
+	Left    []fault.Fault `json:"left"`
 }
 
 func (h healedFaults) WriteText(w *bufio.Writer) {
@@ -135,7 +135,7 @@ func (h healedFaults) whyNothing() string {
 	switch {
 	case len(h.Left) == 0:
 		return "there was no such fault"
-	case slices.ContainsFunc(h.Left, func(f cutgate.Fault) bool { return !f.OfRun }):
+	case slices.ContainsFunc(h.Left, func(f fault.Fault) bool { return !f.OfRun }):
 		return "no fault was injected into those daemons"
 	}
 	return "a chaos run heals its own faults; if it has ended: zeph chaos clean"

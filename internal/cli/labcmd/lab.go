@@ -21,7 +21,6 @@ import (
 	"zeph/internal/core/mon"
 	"zeph/internal/disk/private"
 	"zeph/internal/lab"
-	"zeph/internal/net/cutgate"
 	"zeph/internal/net/sockbuf"
 	"zeph/internal/run/realtime"
 	"zeph/internal/run/runninglab"
@@ -40,16 +39,7 @@ func labCommand(a *app.App) *cobra.Command {
 		})),
 		labOSDCommand(a, l),
 		labMonCommand(a, l),
-		cmdline.Verb("mend", "Undo all partitions, disk faults and pauses", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
-			l, err := l.open()
-			if err != nil {
-				return err
-			}
-			if err := l.Mend(cmd.Context()); err != nil {
-				return err
-			}
-			return a.PrintDone(nil, "all partitions, disk faults and pauses are undone; to also start what was killed: zeph chaos heal")
-		}),
+		labMendCommand(a, l),
 	)
 	cmd.PersistentFlags().StringVar(&l.dir, "dir", "", "the lab's data `DIR` (default the cluster file's directory, or the running lab's; up has its own default)")
 	return cmd
@@ -385,12 +375,9 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 	})
 	add.Flags().StringVar(&at, "location", "", "CRUSH `LOCATION` of the OSD, such as 'host=h1 rack=r1' (default the host with the fewest OSDs)")
 	osd := f.osdNames
-	cmd := cmdline.Group("osd", "Add, start and stop OSDs, and inject faults", add, labReplaceCommand(a, f), labRemoveCommand(a, f),
-		labDaemonCommand(a, f, "kill OSD", "Kill an OSD with SIGKILL, simulating a crash", "was killed", osd, injecting(cutgate.Kill)),
+	cmd := cmdline.Group("osd", "Add, start and stop OSDs", add, labReplaceCommand(a, f), labRemoveCommand(a, f),
 		labDaemonCommand(a, f, "stop OSD", "Stop an OSD gracefully with SIGTERM", "has stopped", osd, (*lab.Lab).Stop),
 		labDaemonCommand(a, f, "start OSD", "Start a stopped OSD with its existing data", "is up", osd, (*lab.Lab).Start),
-		labDaemonCommand(a, f, "pause OSD", "Pause an OSD with SIGSTOP; its connections stay open, but it does not respond", "is paused", osd, injecting(cutgate.Pause)),
-		labDaemonCommand(a, f, "resume OSD", "Resume a paused OSD", "is resumed", osd, (*lab.Lab).Resume),
 	)
 	cmd.AddCommand(labFaultCommands(a, f, "OSD", osd)...)
 	return cmd
@@ -398,12 +385,9 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 
 func labMonCommand(a *app.App, f *labFlags) *cobra.Command {
 	mon := f.monNames
-	cmd := cmdline.Group("mon", "Start and stop monitors, and inject faults",
-		labDaemonCommand(a, f, "kill MON", "Kill a monitor with SIGKILL, simulating a crash", "was killed", mon, injecting(cutgate.Kill)),
+	cmd := cmdline.Group("mon", "Start and stop monitors",
 		labDaemonCommand(a, f, "stop MON", "Stop a monitor gracefully with SIGTERM", "has stopped", mon, (*lab.Lab).Stop),
 		labDaemonCommand(a, f, "start MON", "Start a stopped monitor with its existing data", "is ready", mon, (*lab.Lab).Start),
-		labDaemonCommand(a, f, "pause MON", "Pause a monitor with SIGSTOP; its connections stay open, but it does not respond", "is paused", mon, injecting(cutgate.Pause)),
-		labDaemonCommand(a, f, "resume MON", "Resume a paused monitor", "is resumed", mon, (*lab.Lab).Resume),
 	)
 	cmd.AddCommand(labFaultCommands(a, f, "MON", mon)...)
 	return cmd

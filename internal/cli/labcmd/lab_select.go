@@ -12,6 +12,7 @@ import (
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
+	"zeph/internal/fault"
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos"
 	"zeph/internal/sim/scenario"
@@ -75,7 +76,7 @@ func (f *labFlags) monNames(cmd *cobra.Command, l *lab.Lab, word string) ([]stri
 func (f *labFlags) peerNames(cmd *cobra.Command, l *lab.Lab, word string) ([]string, error) {
 	switch s, _ := scenario.ParseSelector(word); s.Kind {
 	case scenario.Clients:
-		return []string{lab.Clients}, nil
+		return []string{fault.Clients}, nil
 	case scenario.OneMon, scenario.Leader, scenario.AllMons:
 		return f.monNames(cmd, l, word)
 	}

@@ -10,8 +10,8 @@ import (
 
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/clustercmd/relay"
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/net/cutgate"
 	"zeph/internal/view"
 	"zeph/internal/web/serve"
 )
@@ -27,7 +27,7 @@ func observe(a *app.App, hasTrouble bool) ([]view.Daemon, []view.Fault) {
 	if err != nil {
 		return nil, nil
 	}
-	var faults []cutgate.Fault
+	var faults []fault.Fault
 	if l := lab.OfClusterFile(path); l != nil {
 		faults, _ = l.Faults()
 		if !hasTrouble && len(faults) == 0 {
@@ -35,7 +35,7 @@ func observe(a *app.App, hasTrouble bool) ([]view.Daemon, []view.Fault) {
 		}
 		return serve.LabDaemons(l, faults), serve.ViewOf(faults)
 	}
-	if dir := cutgate.Dir(os.Getenv(cutgate.DirEnv)); dir != "" {
+	if dir := fault.Dir(os.Getenv(fault.DirEnv)); dir != "" {
 		faults, _ = dir.List()
 	} else if file.Proxy != "" {
 		ctx, cancel := context.WithTimeout(context.Background(), min(cmp.Or(a.Timeout, relayTimeout), relayTimeout))

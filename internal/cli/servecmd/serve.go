@@ -16,9 +16,9 @@ import (
 	"zeph/internal/cli/app"
 	"zeph/internal/cli/cmdline"
 	"zeph/internal/core/mon/softstate"
+	"zeph/internal/fault"
 	"zeph/internal/lab"
 	"zeph/internal/lab/weblink"
-	"zeph/internal/net/cutgate"
 	"zeph/internal/run/daemon"
 	"zeph/internal/run/logcap"
 	"zeph/internal/web/serve"
@@ -82,7 +82,7 @@ func Command(a *app.App) *cobra.Command {
 			return errors.Join(err, at.Close())
 		}
 		if config.Lab == nil {
-			config.FaultsDir = os.Getenv(cutgate.DirEnv)
+			config.FaultsDir = os.Getenv(fault.DirEnv)
 			config.Compose = isCompose() && act == ""
 		}
 		server, err := serve.New(config)

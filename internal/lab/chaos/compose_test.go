@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/test/programs"
 	"zeph/internal/test/testenv"
@@ -72,8 +74,8 @@ func (l abandonedTarget) Down(context.Context) error {
 			l.t.Error(err)
 		}
 	}
-	for _, f := range []targets.Fault{{Verb: "fill", Daemon: "osd.3", To: 10_00}, {Verb: "delay", Daemon: "osd.3", By: time.Millisecond}, {Verb: "cut", Daemon: "osd.0"}, {Verb: "pause", Daemon: "mon.b"}, {Verb: "kill", Daemon: "osd.2"}, {Verb: "stick", Daemon: "osd.1"}} {
-		must(l.Do(ctx, f))
+	for _, f := range []fault.Fault{{Verb: "fill", Side: []string{"osd.3"}, Share: 10_00}, {Verb: "delay", Side: []string{"osd.3"}, Delay: time.Millisecond}, {Verb: "cut", Side: []string{"osd.0"}}, {Verb: "pause", Side: []string{"mon.b"}}, {Verb: "kill", Side: []string{"osd.2"}}, {Verb: "stick", Side: []string{"osd.1"}}} {
+		must(l.Inject(ctx, f))
 	}
 	other, err := targets.Open(scenario.Compose, l.opts)
 	must(err)
@@ -84,18 +86,18 @@ func (l abandonedTarget) Down(context.Context) error {
 		l.t.Errorf("daemons: %+v", daemons)
 	}
 	for _, d := range daemons {
-		if d.State != targets.Running {
+		if d.State != deployment.Running {
 			l.t.Errorf("%s is %s", d.Name, d.State)
 		}
 	}
 	var now struct {
-		Project             string
-		Resized, Cuts, Held []any
+		Project string
+		Resized []any
 	}
 	text, err := os.ReadFile(filepath.Join(l.opts.Folder, "cluster", "compose.json"))
 	must(errors.Join(err, json.Unmarshal(text, &now)))
-	if len(now.Resized)+len(now.Cuts)+len(now.Held) > 0 {
-		l.t.Errorf("not taken back: %+v", now)
+	if listed, err := other.List().List(); len(now.Resized)+len(listed) > 0 || err != nil {
+		l.t.Errorf("not taken back: %+v, %v, %v", now, listed, err)
 	}
 	must(other.Down(ctx))
 	if left, err := exec.Command("docker", "ps", "-aq", "--filter", "label=com.docker.compose.project="+now.Project).Output(); len(left) > 0 || err != nil {

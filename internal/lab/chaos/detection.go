@@ -81,7 +81,7 @@ func (all incarnations) detection(marks []record.Mark, end time.Duration) *measu
 // exitMarks returns the marks of the faults with exitVerbs that were injected or undone during the incarnation.
 func (in incarnation) exitMarks(marks []record.Mark, until time.Duration) (found []record.Mark) {
 	for _, m := range marks {
-		isExit := m.Fault != nil && m.Fault.Daemon == in.osd.String() && slices.Contains(exitVerbs, m.Fault.Verb)
+		isExit := m.Fault != nil && m.Fault.Daemon() == in.osd.String() && slices.Contains(exitVerbs, m.Fault.Verb)
 		if isExit && m.At >= in.up && m.At <= until {
 			found = append(found, m)
 		}

@@ -4,14 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/record"
-	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/sim/measure"
 )
 
 func TestDetectionOfIncarnations(t *testing.T) {
 	mark := func(at time.Duration, what, verb string) record.Mark {
-		return record.Mark{At: at, What: what, Fault: &targets.Fault{Verb: verb, Daemon: "osd.1"}}
+		return record.Mark{At: at, What: what, Fault: &fault.Fault{Verb: verb, Side: []string{"osd.1"}}}
 	}
 	type marks = []record.Mark
 	seen := incarnations{{osd: 0}, {osd: 1, down: 5}, {osd: 1, up: 8}}

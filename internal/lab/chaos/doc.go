@@ -15,9 +15,8 @@
 //	workload   the clients and their operations
 //	record     the files in a run's directory
 //	targets    the clusters: a lab, network namespaces, containers
-//	inject     single faults in a running cluster
-//	gate       partitions and delays through the daemons' gates
-//	engine     the container engine's commands
+//
+// All faults go through zeph/internal/lab/deployment.
 //
 // Files:
 //

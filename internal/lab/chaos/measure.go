@@ -16,6 +16,7 @@ import (
 	"zeph/internal/lab/chaos/faults"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/measure"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/sim/tracefile"
@@ -165,7 +166,7 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	}
 	wg.Go(func() { loadErr = l.run(ctx, running, m, sent) })
 	wg.Go(func() { policyErr = r.hostPolicy(running, abort) })
-	stopFaults := r.breaker.Strike(ctx)
+	stopFaults := r.faultPhase.Run(ctx)
 	if l.scenario.Seconds == 0 {
 		r.awaitEnd(ctx, l.scenario, sent, m)
 	}
@@ -180,8 +181,8 @@ func (r *run) measure(ctx context.Context, l *load) (*Measurement, error) {
 	}
 	problems, marks := r.journal.Failures(), r.journal.Marks()
 	for _, d := range daemons {
-		struck := func(mark record.Mark) bool { return mark.Fault != nil && mark.Fault.Daemon == d.Name }
-		if d.State == targets.Gone && !slices.ContainsFunc(marks, struck) {
+		struck := func(mark record.Mark) bool { return mark.Fault != nil && mark.Fault.Daemon() == d.Name }
+		if d.State == deployment.Gone && !slices.ContainsFunc(marks, struck) {
 			problems = append(problems, d.Name+" has exited")
 		}
 	}
@@ -227,7 +228,7 @@ func (r *run) checkHealing(ctx context.Context) {
 	defer wg.Wait()
 	defer stop()
 	wg.Go(func() { r.watch.Run(ctx) })
-	r.breaker.UndoAll(ctx)
+	r.faultPhase.UndoAll(ctx)
 	r.awaitHealthy(ctx, claim.Span)
 }
 

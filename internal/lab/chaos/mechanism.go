@@ -19,7 +19,7 @@ func (r *run) networkMechanisms() (m record.Mechanisms) {
 		if f.Power && r.shared == nil { // the user's cluster freezes the process instead
 			verb = "cut"
 		}
-		if !slices.Contains(targets.NetworkVerbs, verb) && verb != "choke" {
+		if !f.IsNetwork() && verb != "cut" {
 			continue
 		}
 		list := &m.Filter

@@ -1,8 +1,6 @@
 package chaos
 
 import (
-	"zeph/internal/lab"
-	"zeph/internal/lab/chaos/faults"
 	"zeph/internal/lab/chaos/live"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
@@ -22,18 +20,6 @@ func Unsupported(target string, s *scenario.Scenario) (steps, kinds []string) {
 	}
 	return s.Unsupported(target)
 }
-
-// CompareNames orders the names of daemons: monitors before OSDs, and OSDs by number.
-func CompareNames(a, b string) int { return targets.CompareNames(a, b) }
-
-// Hands executes individual scenario steps on a running cluster, for interactive use.
-type Hands = faults.Hands
-
-// NewHands returns a Hands for the given lab. If the cluster is not a lab, pass nil.
-func NewHands(l *lab.Lab) *Hands { return faults.NewHands(l) }
-
-// OperatorVerbs returns the verbs that Hands can execute on any cluster.
-func OperatorVerbs() []string { return faults.OperatorVerbs() }
 
 type (
 	// Report is the result of a run.

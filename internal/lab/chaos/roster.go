@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/lab/chaos/gate"
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/targets"
-	"zeph/internal/net/cutgate"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -66,7 +66,7 @@ func (u *UserCluster) readRoster(ctx context.Context, monitors need) (*roster, e
 	r.Rand = rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 	for _, d := range daemons {
 		r.add(d.Name, d.Location)
-		if d.IsAlive {
+		if d.State != deployment.Gone {
 			r.running = append(r.running, d.Name)
 		}
 	}
@@ -80,7 +80,7 @@ func (u *UserCluster) readRoster(ctx context.Context, monitors need) (*roster, e
 	case monitors == essential:
 		r.err = r.askMonitors(ctx, u, cmp.Or(u.timeout, essentialTimeout))
 	default:
-		r.err = r.askMonitors(ctx, u, cmp.Or(u.timeout, gate.QueryTimeout))
+		r.err = r.askMonitors(ctx, u, cmp.Or(u.timeout, targets.QueryTimeout))
 	}
 	return r, ctx.Err()
 }
@@ -101,8 +101,7 @@ func (r *roster) all() []string {
 	for _, osd := range r.OSDs {
 		names = append(names, osd.Name)
 	}
-	slices.SortFunc(names, targets.CompareNames)
-	return names
+	return fault.SortedSet(names)
 }
 
 // isComplete reports whether the OSDs are known, and not only the monitors of the cluster file.
@@ -111,21 +110,21 @@ func (r *roster) isComplete() bool { return len(r.OSDs) > 0 || r.m != nil }
 func (r *roster) isRunning(name string) bool { return slices.Contains(r.running, name) }
 
 // lacksQuorum reports whether it is clear that no majority of the monitors can reply, so that asking is a waste of time.
-func (r *roster) lacksQuorum(faults []cutgate.Fault) bool {
+func (r *roster) lacksQuorum(faults []fault.Fault) bool {
 	isCut := func(a, b string) bool {
-		return slices.ContainsFunc(faults, func(f cutgate.Fault) bool {
+		return slices.ContainsFunc(faults, func(f fault.Fault) bool {
 			return f.IsPartition() && (f.Affects(a, b) || f.Affects(b, a))
 		})
 	}
 	awake := slices.DeleteFunc(slices.Clone(r.Mons), func(name string) bool {
 		isStopped := r.running != nil && !r.isRunning(name)
-		return isStopped || slices.ContainsFunc(faults, func(f cutgate.Fault) bool {
-			return (f.EndsProcess() || f.Verb == cutgate.Pause) && f.Side[0] == name
+		return isStopped || slices.ContainsFunc(faults, func(f fault.Fault) bool {
+			return (f.EndsProcess() || f.Verb == fault.Pause) && f.Side[0] == name
 		})
 	})
 	couldReply := func(leader string) bool {
 		voters := slices.DeleteFunc(slices.Clone(awake), func(name string) bool { return isCut(leader, name) })
-		isReachable := slices.ContainsFunc(voters, func(name string) bool { return !isCut(name, cutgate.Clients) })
+		isReachable := slices.ContainsFunc(voters, func(name string) bool { return !isCut(name, fault.Clients) })
 		return isReachable && 2*len(voters) > len(r.Mons)
 	}
 	return !slices.ContainsFunc(awake, couldReply)
@@ -145,7 +144,7 @@ func (r *roster) askMonitors(ctx context.Context, u *UserCluster, timeout time.D
 	for id := range r.m.OSDs() {
 		r.add(id.String(), "")
 	}
-	known, err := gate.AskMonitors(ctx, c)
+	known, err := targets.AskMonitors(ctx, c)
 	for _, name := range known.Members {
 		r.add(name, "")
 	}
@@ -195,23 +194,16 @@ func joinPhrases(args []string) (words []string) {
 	return words
 }
 
-// selectOtherSide replaces the words in f.From with names. It leaves f.From empty if that means the same.
-func (r *roster) selectOtherSide(f *cutgate.Fault) (err error) {
-	isAll := len(f.From) == 2 && slices.Contains(f.From, string(scenario.Others)) && slices.Contains(f.From, cutgate.Clients)
-	if len(f.From) == 0 || isAll {
-		f.From = nil
+// selectOtherSide replaces the words in f.From with names.
+func (r *roster) selectOtherSide(f *fault.Fault) error {
+	if len(f.From) == 0 {
 		return nil
 	}
-	if f.From, err = r.selectAll(f.From, f.Side); err != nil {
-		return err
+	names, err := r.selectAll(f.From, f.Side)
+	if err == nil && f.SetFrom(names) != nil {
+		return selectionError(fault.ErrNoOtherSide.Error())
 	}
-	if len(f.Side) == 1 { // as in "leader --from mons"
-		f.From = slices.DeleteFunc(f.From, func(name string) bool { return name == f.Side[0] })
-	}
-	if len(f.From) == 0 {
-		return selectionError("no daemon is on the other side")
-	}
-	return nil
+	return err
 }
 
 // selectAll returns the sorted names that words select. side is nil, or the first side if the words are the other one.
@@ -226,8 +218,7 @@ func (r *roster) selectAll(words, side []string) (all []string, err error) {
 		}
 		all = append(all, names...)
 	}
-	slices.SortFunc(all, targets.CompareNames)
-	return slices.Compact(all), nil
+	return fault.SortedSet(all), nil
 }
 
 func (r *roster) selectOne(word string, side []string) ([]string, error) {
@@ -240,15 +231,15 @@ func (r *roster) selectOne(word string, side []string) ([]string, error) {
 	case s.Kind == scenario.Clients && side == nil:
 		return nil, selectionError("clients can only be on the other side: name the daemons, and add --from clients")
 	case s.Kind == scenario.Clients:
-		return []string{cutgate.Clients}, nil
+		return []string{fault.Clients}, nil
 	case s.Kind == scenario.OneOSD && !isComplete:
 		return []string{s.String()}, nil
 	case s.Kind == scenario.OneOSD, s.Kind == scenario.OneMon:
 		if slices.Contains(r.all(), s.String()) {
 			return []string{s.String()}, nil
 		}
-	case s.Kind == scenario.Others && side != nil && isComplete:
-		return slices.DeleteFunc(r.all(), func(name string) bool { return slices.Contains(side, name) }), nil
+	case s.Kind == scenario.Others && side != nil:
+		return []string{fault.Others}, nil
 	default:
 		r.Acting = r.acting
 		names = r.Select(s)
@@ -258,7 +249,7 @@ func (r *roster) selectOne(word string, side []string) ([]string, error) {
 		return names, nil
 	case r.err != nil && (!isComplete || needOf([]string{word}) != unneeded):
 		return nil, fmt.Errorf("the monitors cannot say what %q is, so name the daemons, or end all faults with %s: %w",
-			word, cutgate.HealCommand, r.err)
+			word, fault.HealCommand, r.err)
 	}
 	return nil, selectionError(fmt.Sprintf("%q is neither a daemon nor a host, rack or PG with OSDs; the cluster has %s, "+
 		"and zeph osd tree shows the hosts and racks", word, strings.Join(r.all(), ", ")))

@@ -19,6 +19,7 @@ import (
 	"zeph/internal/lab/chaos/verdict"
 	"zeph/internal/lab/chaos/watch"
 	"zeph/internal/lab/chaos/workload"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/policy"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/text/units"
@@ -160,19 +161,19 @@ func ParseFor(target, file string, text []byte) (*scenario.Scenario, error) {
 
 // run is a run in progress.
 type run struct {
-	plan     Plan
-	scenario *scenario.Scenario
-	target   targets.Target
-	shared   *live.Cluster // the same as target if that is the user's cluster, and otherwise nil
-	facts    record.Facts
-	files    []*record.Lines
-	watch    *watch.Watcher
-	clients  *workload.Workload
-	breaker  *faults.Breaker
-	journal  *faults.Journal
-	operator *client.Client
-	created  bool   // set once the cluster exists; later errors produce a failing verdict instead of an error from Run
-	phase    string // current phase, reported if the run stops early
+	plan       Plan
+	scenario   *scenario.Scenario
+	target     targets.Target
+	shared     *live.Cluster // the same as target if that is the user's cluster, and otherwise nil
+	facts      record.Facts
+	files      []*record.Lines
+	watch      *watch.Watcher
+	clients    *workload.Workload
+	faultPhase *faults.Phase
+	journal    *faults.Journal
+	operator   *client.Client
+	created    bool   // set once the cluster exists; later errors produce a failing verdict instead of an error from Run
+	phase      string // current phase, reported if the run stops early
 }
 
 func (r *run) path(name string) string { return filepath.Join(r.plan.Folder, name) }
@@ -299,7 +300,7 @@ func (r *run) connectOperator(ctx context.Context) (err error) {
 	r.clients.LargeValues = r.plan.LargeValues
 	r.watch = watch.New(r.target, r.operator, r.scenario, r.clients.Now, samples)
 	r.journal = faults.NewJournal(marks, r.clients.Now, r.plan.Progress)
-	r.breaker = faults.New(faults.Config{
+	r.faultPhase = faults.New(faults.Config{
 		Scenario: r.scenario, Seed: r.plan.Seed, Target: r.target, Operator: r.operator, Clients: r.clients, Watch: r.watch, Journal: r.journal,
 	})
 	return nil
@@ -308,9 +309,9 @@ func (r *run) connectOperator(ctx context.Context) (err error) {
 // strike executes the scenario's steps and injects random faults, until the scenario's duration has elapsed and all
 // steps have been executed.
 func (r *run) strike(ctx context.Context) error {
-	stop := r.breaker.Strike(ctx)
+	stop := r.faultPhase.Run(ctx)
 	defer stop()
-	hasEnded := r.shared != nil && len(r.journal.Failures()) > 0 // see Breaker.Strike
+	hasEnded := r.shared != nil && len(r.journal.Failures()) > 0 // see Phase.Run
 	if r.scenario.Seconds == 0 && !hasEnded && ctx.Err() == nil {
 		end := r.awaitLastStep(ctx, r.scenario, r.clients.Now)
 		r.announce("all steps are taken; the fault phase ends at %.0f s", max(end, r.clients.Now()).Seconds())
@@ -350,7 +351,7 @@ func (r *run) announce(format string, args ...any) {
 func (r *run) heal(ctx context.Context) error {
 	mending, cancel := context.WithTimeout(ctx, r.healLimit())
 	defer cancel()
-	r.breaker.UndoAll(mending)
+	r.faultPhase.UndoAll(mending)
 	r.facts.Undone = r.clients.Now()
 	if ok := r.awaitHealthy(ctx, r.healLimit()); !ok || r.scenario.End != scenario.Lost {
 		return nil
@@ -371,7 +372,7 @@ func (r *run) awaitHealthy(ctx context.Context, limit time.Duration) bool {
 			r.facts.Clean = 0
 			return false
 		}
-		if r.breaker.IsHealthy(&s) {
+		if r.faultPhase.IsHealthy(&s) {
 			r.facts.Clean = s.At
 			if r.facts.Clean < r.facts.Undone {
 				r.facts.Clean = r.clients.Now()
@@ -384,7 +385,7 @@ func (r *run) awaitHealthy(ctx context.Context, limit time.Duration) bool {
 
 // loseOSD kills an OSD permanently, and checks that the cluster becomes healthy without it.
 func (r *run) loseOSD(ctx context.Context) error {
-	if !r.breaker.LoseOSD(ctx) {
+	if !r.faultPhase.LoseOSD(ctx) {
 		return nil
 	}
 	healed := r.facts.Clean
@@ -393,7 +394,7 @@ func (r *run) loseOSD(ctx context.Context) error {
 	}
 	if r.awaitHealthy(ctx, r.healLimit()) {
 		r.facts.Clean = healed
-		r.breaker.PurgeLost(ctx)
+		r.faultPhase.PurgeLost(ctx)
 	}
 	return nil
 }
@@ -423,7 +424,7 @@ const downTimeout = time.Minute
 
 // EndTime is how long an interrupted run may take to stop. It allows for an action in progress, such as starting a
 // daemon, to complete before the cluster is torn down.
-const EndTime = downTimeout + targets.ReadyTimeout
+const EndTime = downTimeout + deployment.ReadyTimeout
 
 // takeDown saves the logs and removes the cluster, even if the run's context is done.
 func (r *run) takeDown() error {

@@ -7,14 +7,11 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
-	"zeph/internal/lab/chaos/gate"
-	"zeph/internal/lab/chaos/inject"
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/live"
-	"zeph/internal/lab/chaos/targets"
-	"zeph/internal/net/cutgate"
+	"zeph/internal/lab/deployment"
 	"zeph/pkg/client"
 )
 
@@ -44,15 +41,15 @@ func (u *UserCluster) Select(ctx context.Context, words ...string) ([]string, er
 	return r.selectAll(words, nil)
 }
 
-// Injected is the effect of UserCluster.Inject.
+// Injected is the effect of UserCluster.Start.
 type Injected struct {
-	inject.Outcome
+	deployment.Outcome
 	Daemons []string // all daemons of the cluster; nil if they are not known
 	Skipped []string // the selected daemons that were not running
 }
 
-// Inject starts a fault whose Side and From are words. After an error, it still returns what it has injected.
-func (u *UserCluster) Inject(ctx context.Context, f cutgate.Fault, duration time.Duration) (result Injected, err error) {
+// Start injects a fault whose Side and From are words. After an error, it still returns what it has injected.
+func (u *UserCluster) Start(ctx context.Context, f fault.Fault, duration time.Duration) (result Injected, err error) {
 	if err := u.Can(f.Verb); err != nil {
 		return result, err
 	}
@@ -75,24 +72,24 @@ func (u *UserCluster) Inject(ctx context.Context, f cutgate.Fault, duration time
 		f.Side = slices.DeleteFunc(f.Side, func(name string) bool { return !r.isRunning(name) })
 	}
 	if err == nil {
-		result.Outcome, err = u.Start(ctx, f, duration, r.running)
+		result.Outcome, err = deployment.Start(ctx, u.Deployment, f, duration, r.running)
 	}
 	return result, err
 }
 
-// Healed is the effect of UserCluster.Undo.
+// Healed is the effect of UserCluster.Heal.
 type Healed struct {
-	Healed  []cutgate.Fault
-	Removed []cutgate.Fault // their daemons are no longer part of the cluster, and were not started
-	Run     string          // the directory of an abandoned chaos run that was undone; empty if there was none
+	Healed  []fault.Fault
+	Removed []fault.Fault // their daemons are no longer part of the cluster, and were not started
+	Run     string        // the directory of an abandoned chaos run that was undone; empty if there was none
 }
 
-// Undo ends the faults that concern the selected daemons, or all if there are no words. A word means what it meant when
+// Heal ends the faults that concern the selected daemons, or all if there are no words. A word means what it meant when
 // a fault was injected with it, so "leader" is the monitor that was the leader then.
-func (u *UserCluster) Undo(ctx context.Context, words ...string) (result Healed, err error) {
+func (u *UserCluster) Heal(ctx context.Context, words ...string) (result Healed, err error) {
 	active, err := u.Faults(ctx)
-	if errors.Is(err, cutgate.ErrCorrupt) && len(words) == 0 {
-		return result, u.Clear()
+	if errors.Is(err, fault.ErrCorrupt) && len(words) == 0 {
+		return result, u.Release(ctx)
 	}
 	if err != nil {
 		return result, err
@@ -102,20 +99,21 @@ func (u *UserCluster) Undo(ctx context.Context, words ...string) (result Healed,
 		return result, err
 	}
 	// Starting daemons comes last, because the monitors may first have to recover to say who is still a member.
-	var first, exitedOSDs, exitedMons []cutgate.Fault
-	for _, f := range inject.Concerning(active, daemons) {
+	var first, exitedOSDs, exitedMons []fault.Fault
+	for _, f := range fault.Concerning(active, daemons) {
 		switch {
+		case f.OfRun:
 		case !f.EndsProcess():
 			first = append(first, f)
-		case strings.HasPrefix(f.Side[0], "osd."):
+		case deployment.IsOSD(f.Daemon()):
 			exitedOSDs = append(exitedOSDs, f)
 		default:
 			exitedMons = append(exitedMons, f)
 		}
 	}
-	result.Healed, err = u.Heal(ctx, first)
+	result.Healed, err = deployment.Heal(ctx, u.Deployment, first)
 	err = errors.Join(err, u.restart(ctx, exitedMons, &result), u.restart(ctx, exitedOSDs, &result))
-	if len(words) == 0 && slices.ContainsFunc(active, func(f cutgate.Fault) bool { return f.OfRun }) {
+	if len(words) == 0 && slices.ContainsFunc(active, func(f fault.Fault) bool { return f.OfRun }) {
 		var errRun error
 		result.Run, errRun = u.UndoAbandonedRun(ctx)
 		err = errors.Join(err, errRun)
@@ -125,7 +123,7 @@ func (u *UserCluster) Undo(ctx context.Context, words ...string) (result Healed,
 
 // restart undoes kills and stops, except for daemons that an operator has since removed from the cluster. Without a
 // quorum it starts them all, and the monitors later reject any that is not a member.
-func (u *UserCluster) restart(ctx context.Context, faults []cutgate.Fault, result *Healed) error {
+func (u *UserCluster) restart(ctx context.Context, faults []fault.Fault, result *Healed) error {
 	if len(faults) == 0 {
 		return nil
 	}
@@ -133,7 +131,7 @@ func (u *UserCluster) restart(ctx context.Context, faults []cutgate.Fault, resul
 	if err != nil {
 		return err
 	}
-	var members, removed []cutgate.Fault
+	var members, removed []fault.Fault
 	for _, f := range faults {
 		if r.members != nil && !slices.Contains(r.members, f.Side[0]) {
 			removed = append(removed, f)
@@ -141,19 +139,19 @@ func (u *UserCluster) restart(ctx context.Context, faults []cutgate.Fault, resul
 			members = append(members, f)
 		}
 	}
-	healed, err := u.Heal(ctx, members)
+	healed, err := deployment.Heal(ctx, u.Deployment, members)
 	result.Healed, result.Removed = append(result.Healed, healed...), append(result.Removed, removed...)
-	return errors.Join(err, u.Forget(removed))
+	return errors.Join(err, u.List().End(removed))
 }
 
 // selectVictims returns the daemons that words select. It asks the monitors only about words that no fault explains.
-func (u *UserCluster) selectVictims(ctx context.Context, words []string, active []cutgate.Fault) ([]string, error) {
+func (u *UserCluster) selectVictims(ctx context.Context, words []string, active []fault.Fault) ([]string, error) {
 	var daemons, unknown []string
 	for _, word := range words {
 		name, before := spell(word), len(daemons)
 		for _, f := range active {
 			daemons = append(daemons, f.As[name]...)
-			if slices.Contains(f.Side, name) || slices.Contains(f.From, name) {
+			if slices.Contains(f.Side, name) || (slices.Contains(f.From, name) && name != fault.Others) {
 				daemons = append(daemons, name)
 			}
 		}
@@ -168,8 +166,7 @@ func (u *UserCluster) selectVictims(ctx context.Context, words []string, active 
 		}
 		daemons = append(daemons, more...)
 	}
-	slices.SortFunc(daemons, targets.CompareNames)
-	return slices.Compact(daemons), nil
+	return fault.SortedSet(daemons), nil
 }
 
 // ErrSelection is matched by the error for words that do not select daemons of the cluster.
@@ -183,9 +180,9 @@ func (selectionError) Is(target error) bool { return target == ErrSelection }
 // ServeGate is the part of a UserCluster or a run that executes in a container of a Compose project, where it can reach
 // the volume with the faults. It serves requests until in ends.
 func ServeGate(in io.Reader, out io.Writer) error {
-	dir := os.Getenv(cutgate.DirEnv)
+	dir := os.Getenv(fault.DirEnv)
 	if dir == "" {
-		return fmt.Errorf("%s is not set: this command is for the containers of a Compose project", cutgate.DirEnv)
+		return fmt.Errorf("%s is not set: this command is for the containers of a Compose project", fault.DirEnv)
 	}
-	return gate.Serve(cutgate.Dir(dir), in, out)
+	return deployment.Serve(fault.Dir(dir), in, out)
 }

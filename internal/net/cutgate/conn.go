@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/net/messenger"
 	"zeph/pkg/wire"
 )
@@ -55,7 +56,7 @@ const healthCheck = "client.check"
 // NamePeer implements messenger.PeerNamer.
 func (c *conn) NamePeer(e wire.Entity) {
 	if e.Kind() == wire.Client && e.String() != healthCheck {
-		c.peer.Store(&peer{name: Clients})
+		c.peer.Store(&peer{name: fault.Clients})
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/net/messenger"
 	"zeph/internal/net/messenger/inproc"
 	"zeph/internal/test/bubble"
@@ -25,16 +26,16 @@ func must(t *testing.T, err error) {
 }
 
 // start starts a fault, and waits until gates have seen it.
-func start(t *testing.T, d Dir, f Fault, duration time.Duration) {
+func start(t *testing.T, d fault.Dir, f fault.Fault, duration time.Duration) {
 	t.Helper()
-	must(t, d.Start([]Fault{f}, duration))
-	time.Sleep(MaxAge)
+	must(t, d.Start([]fault.Fault{f}, duration))
+	time.Sleep(fault.MaxAge)
 }
 
 // gatedPipe returns osd.0's connection to osd.1, and the far end of it.
-func gatedPipe(t *testing.T, d Dir) (near messenger.Conn, far net.Conn) {
+func gatedPipe(t *testing.T, d fault.Dir) (near messenger.Conn, far net.Conn) {
 	end, far := net.Pipe()
-	near = newConn(pipe{end: end}, &gate{daemon: "osd.0", dir: d}, &peer{name: "osd.1"})
+	near = newConn(pipe{end: end}, newGate(d, "osd.0"), &peer{name: "osd.1"})
 	t.Cleanup(func() { near.Close() })
 	return near, far
 }
@@ -49,13 +50,13 @@ func (w connWriter) Write(p []byte) (n int, err error) {
 }
 
 // eachWay runs a test for both directions of a gated connection.
-func eachWay(t *testing.T, test func(t *testing.T, d Dir, way string, w io.Writer, r io.Reader)) {
-	for _, way := range []string{Out, In} {
+func eachWay(t *testing.T, test func(t *testing.T, d fault.Dir, way string, w io.Writer, r io.Reader)) {
+	for _, way := range []string{fault.Out, fault.In} {
 		t.Run(way, func(t *testing.T) {
-			d := Dir(t.TempDir())
+			d := fault.Dir(t.TempDir())
 			bubble.Test(t, func(t *testing.T) {
 				near, far := gatedPipe(t, d)
-				if way == Out {
+				if way == fault.Out {
 					test(t, d, way, connWriter{near}, far)
 				} else {
 					test(t, d, way, far, near)
@@ -67,8 +68,8 @@ func eachWay(t *testing.T, test func(t *testing.T, d Dir, way string, w io.Write
 
 func TestDelaysDoNotAccumulate(t *testing.T) {
 	const delay, interval = time.Second, 10 * time.Millisecond
-	eachWay(t, func(t *testing.T, d Dir, way string, w io.Writer, r io.Reader) {
-		start(t, d, Fault{Side: []string{"osd.0"}, Way: way, Delay: delay}, time.Hour)
+	eachWay(t, func(t *testing.T, d fault.Dir, way string, w io.Writer, r io.Reader) {
+		start(t, d, fault.Fault{Verb: fault.Delay, Side: []string{"osd.0"}, Way: way, Delay: delay}, time.Hour)
 		began := time.Now()
 		go func() {
 			for i := range 200 {
@@ -88,8 +89,8 @@ func TestDelaysDoNotAccumulate(t *testing.T) {
 }
 
 func TestQueueIsBounded(t *testing.T) {
-	eachWay(t, func(t *testing.T, d Dir, way string, w io.Writer, r io.Reader) {
-		start(t, d, Fault{Side: []string{"osd.0"}, Way: way, Delay: time.Hour}, time.Minute)
+	eachWay(t, func(t *testing.T, d fault.Dir, way string, w io.Writer, r io.Reader) {
+		start(t, d, fault.Fault{Verb: fault.Delay, Side: []string{"osd.0"}, Way: way, Delay: time.Hour}, time.Minute)
 		sent, got := make([]byte, 10*maxQueued), make([]byte, 10*maxQueued)
 		rand.NewChaCha8([32]byte{}).Read(sent)
 		go func() { _, _ = w.Write(sent) }()
@@ -115,15 +116,15 @@ func TestQueueIsBounded(t *testing.T) {
 
 // Whatever faults come and go, the stream stays intact.
 func TestOrderSurvivesChanges(t *testing.T) {
-	eachWay(t, func(t *testing.T, d Dir, way string, w io.Writer, r io.Reader) {
+	eachWay(t, func(t *testing.T, d fault.Dir, way string, w io.Writer, r io.Reader) {
 		sent := make([]byte, 1<<20)
 		rand.NewChaCha8([32]byte{1}).Read(sent)
 		go func() {
 			random := rand.New(rand.NewPCG(1, 2))
 			for rest := sent; len(rest) > 0; time.Sleep(time.Duration(random.IntN(60)) * time.Millisecond) {
 				if random.IntN(10) == 0 {
-					f := Fault{Side: []string{"osd.1"}, Delay: time.Duration(random.IntN(4)) * 100 * time.Millisecond}
-					_ = d.Start([]Fault{f}, time.Duration(1+random.IntN(500))*time.Millisecond)
+					f := fault.Fault{Verb: fault.Delay, Side: []string{"osd.1"}, Delay: time.Duration(random.IntN(4)) * 100 * time.Millisecond}
+					_ = d.Start([]fault.Fault{f}, time.Duration(1+random.IntN(500))*time.Millisecond)
 				}
 				n, _ := w.Write(rest[:min(len(rest), 1+random.IntN(4000))])
 				rest = rest[n:]
@@ -143,10 +144,10 @@ func TestOrderSurvivesChanges(t *testing.T) {
 }
 
 func TestCloseEndsDelays(t *testing.T) {
-	d := Dir(t.TempDir())
+	d := fault.Dir(t.TempDir())
 	bubble.Test(t, func(t *testing.T) {
 		near, far := gatedPipe(t, d)
-		start(t, d, Fault{Side: []string{"osd.0"}, Delay: time.Hour}, time.Hour)
+		start(t, d, fault.Fault{Verb: fault.Delay, Side: []string{"osd.0"}, Delay: time.Hour}, time.Hour)
 		errs := make(chan error, 2)
 		go func() { _, err := connWriter{near}.Write(make([]byte, 2*maxQueued)); errs <- err }()
 		go func() { _, err := near.Read(make([]byte, 1)); errs <- err }()
@@ -172,17 +173,17 @@ func TestFaultsBetweenMessengers(t *testing.T) {
 	const never, delay = time.Duration(-1), 100 * time.Millisecond
 	osd1 := []string{"osd.1"}
 	for _, c := range []struct {
-		fault Fault
-		want  map[string]time.Duration // how long a call to osd.1 takes, by caller
+		injected fault.Fault
+		want     map[string]time.Duration // how long a call to osd.1 takes, by caller
 	}{
-		{Fault{Side: osd1}, map[string]time.Duration{"osd.0": never, "client.x": never, healthCheck: 0}},
-		{Fault{Side: []string{"osd.0", "osd.1"}}, map[string]time.Duration{"osd.0": 0, "mon.a": never}},
-		{Fault{Side: osd1, From: []string{"mon.a"}, Way: Out}, map[string]time.Duration{"osd.0": 0, "mon.a": never, "client.x": 0}},
-		{Fault{Side: osd1, Delay: delay}, map[string]time.Duration{"osd.0": 2 * delay, "client.x": 2 * delay}},
-		{Fault{Side: osd1, From: []string{Clients}, Way: In, Delay: delay}, map[string]time.Duration{"osd.0": 0, "client.x": delay}},
+		{fault.Fault{Verb: fault.Cut, Side: osd1}, map[string]time.Duration{"osd.0": never, "client.x": never, healthCheck: 0}},
+		{fault.Fault{Verb: fault.Cut, Side: []string{"osd.0", "osd.1"}}, map[string]time.Duration{"osd.0": 0, "mon.a": never}},
+		{fault.Fault{Verb: fault.Cut, Side: osd1, From: []string{"mon.a"}, Way: fault.Out}, map[string]time.Duration{"osd.0": 0, "mon.a": never, "client.x": 0}},
+		{fault.Fault{Verb: fault.Delay, Side: osd1, Delay: delay}, map[string]time.Duration{"osd.0": 2 * delay, "client.x": 2 * delay}},
+		{fault.Fault{Verb: fault.Delay, Side: osd1, From: []string{fault.Clients}, Way: fault.In, Delay: delay}, map[string]time.Duration{"osd.0": 0, "client.x": delay}},
 	} {
 		for caller, want := range c.want {
-			d := Dir(t.TempDir())
+			d := fault.Dir(t.TempDir())
 			bubble.Test(t, func(t *testing.T) {
 				network := inproc.New()
 				open := func(name string, cfg messenger.Config) *messenger.Messenger {
@@ -191,7 +192,7 @@ func TestFaultsBetweenMessengers(t *testing.T) {
 					must(t, err)
 					cfg.GID, cfg.Transport = 7, network
 					if cfg.Entity.Kind() != wire.Client {
-						cfg.Transport = &transport{network, &gate{daemon: name, dir: d}}
+						cfg.Transport = &transport{network, newGate(d, name)}
 					}
 					m, err := messenger.New(cfg)
 					must(t, err)
@@ -218,9 +219,9 @@ func TestFaultsBetweenMessengers(t *testing.T) {
 				if took := call(); took != 0 {
 					t.Fatalf("without a fault, a call from %s took %v", caller, took)
 				}
-				start(t, d, c.fault, 2*time.Second)
+				start(t, d, c.injected, 2*time.Second)
 				if took := call(); took != want {
-					t.Errorf("%v: a call from %s took %v, want %v", c.fault, caller, took, want)
+					t.Errorf("%v: a call from %s took %v, want %v", c.injected, caller, took, want)
 				}
 				time.Sleep(3 * time.Second)
 			})
@@ -235,9 +236,9 @@ func (endless) Read(p []byte) (int, error)                { return len(p), nil }
 func (endless) Writev(bufs [][]byte, _ bool) (int, error) { return len(bufs[0]), nil }
 
 func TestNoCopiesWithoutFaults(t *testing.T) {
-	d := Dir(t.TempDir())
+	d := fault.Dir(t.TempDir())
 	bubble.Test(t, func(t *testing.T) {
-		c, bufs := newConn(endless{}, &gate{daemon: "osd.0", dir: d}, &peer{name: "osd.1"}), [][]byte{make([]byte, 4096)}
+		c, bufs := newConn(endless{}, newGate(d, "osd.0"), &peer{name: "osd.1"}), [][]byte{make([]byte, 4096)}
 		allocations := testing.AllocsPerRun(100, func() {
 			_, _ = c.Writev(bufs, true)
 			_, _ = c.Read(bufs[0])

@@ -2,42 +2,21 @@ package cutgate
 
 import (
 	"context"
-	"slices"
-	"sync/atomic"
 	"time"
+
+	"zeph/internal/fault"
 )
 
-// MaxAge is how long daemons cache the faults, and therefore the longest time until a change takes effect.
-const MaxAge = 50 * time.Millisecond
+// gate applies the faults to the connections of one daemon.
+type gate struct{ fault.Reader }
 
-// gate caches the faults for one daemon.
-type gate struct {
-	daemon string
-	dir    Dir
-	cached atomic.Pointer[snapshot]
-}
-
-type snapshot struct {
-	faults []Fault
-	read   time.Time
-}
-
-// rules returns the current faults. A missing or unreadable file blocks nothing.
-func (g *gate) rules() *snapshot {
-	s := g.cached.Load()
-	if s != nil && time.Since(s.read) < MaxAge {
-		return s
-	}
-	s = &snapshot{read: time.Now()}
-	all, _ := g.dir.readGated()
-	s.faults = slices.DeleteFunc(all, func(f Fault) bool { return f.hasExpired(s.read) })
-	g.cached.Store(s)
-	return s
+func newGate(dir fault.Dir, daemon string) *gate {
+	return &gate{fault.Reader{Dir: dir, Daemon: daemon}}
 }
 
 // peer is the other end of a connection.
 type peer struct {
-	name string // a daemon's name or Clients; empty if it is unknown, or if the peer's gate is in charge
+	name string // a daemon's name or fault.Clients; empty if it is unknown, or if the peer's gate is in charge
 }
 
 // effect is what the rules do to the traffic in one direction. The zero value lets it pass.
@@ -46,23 +25,23 @@ type effect struct {
 	delay     time.Duration
 }
 
-func (g *gate) outbound(to *peer) effect  { return g.rules().effect(g.daemon, to.name) }
-func (g *gate) inbound(from *peer) effect { return g.rules().effect(from.name, g.daemon) }
+func (g *gate) outbound(to *peer) effect  { return effectOf(g.Gated(), g.Daemon, to.name) }
+func (g *gate) inbound(from *peer) effect { return effectOf(g.Gated(), from.name, g.Daemon) }
 
 func (g *gate) roundTrip(p *peer) effect {
 	out, in := g.outbound(p), g.inbound(p)
 	return effect{out.isBlocked || in.isBlocked, out.delay + in.delay}
 }
 
-// effect combines the faults between a sender and a receiver. Delays do not add up, because a step that delays a group
+// effectOf combines the faults between a sender and a receiver. Delays do not add up, because a step that delays a group
 // from itself names each link twice.
-func (s *snapshot) effect(sender, receiver string) effect {
+func effectOf(faults []fault.Fault, sender, receiver string) effect {
 	var e effect
 	if sender == "" || receiver == "" {
 		return e
 	}
-	for i := range s.faults {
-		if f := &s.faults[i]; f.Affects(sender, receiver) {
+	for i := range faults {
+		if f := &faults[i]; f.Affects(sender, receiver) {
 			e.isBlocked = e.isBlocked || f.Delay == 0
 			e.delay = max(e.delay, f.Delay)
 		}
@@ -74,7 +53,7 @@ func (s *snapshot) effect(sender, receiver string) effect {
 // end of a fault releases what it held. It returns false if ctx is done first.
 func await(ctx context.Context, arrived time.Time, current func() effect) bool {
 	for {
-		e, pause := current(), MaxAge
+		e, pause := current(), fault.MaxAge
 		if !e.isBlocked {
 			pause = min(pause, e.delay-time.Since(arrived))
 		}

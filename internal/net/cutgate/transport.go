@@ -6,21 +6,22 @@ import (
 	"os"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/net/messenger"
 )
 
 // dialTimeout is how long a dial waits for a partition to heal. It matches the default of zmq.Settings.DialTimeout.
 const dialTimeout = 4 * time.Second
 
-// Wrap puts a gate in front of a transport if DirEnv is set. daemon is this process's name, such as osd.3, or empty if
+// Wrap puts a gate in front of a transport if fault.DirEnv is set. daemon is this process's name, such as osd.3, or empty if
 // the process only talks to a daemon.
 func Wrap(t messenger.Transport, daemon string) messenger.Transport {
-	dir := Dir(os.Getenv(DirEnv))
+	dir := fault.Dir(os.Getenv(fault.DirEnv))
 	if dir == "" || daemon == "" {
 		return t
 	}
-	dir.acknowledge(daemon)
-	return &transport{t, &gate{daemon: daemon, dir: dir}}
+	dir.Acknowledge(daemon)
+	return &transport{t, newGate(dir, daemon)}
 }
 
 type transport struct {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/net/messenger"
 	"zeph/internal/test/bubble"
 	_ "zeph/internal/test/testenv"
@@ -36,11 +37,11 @@ func (p pipe) Writev(bufs [][]byte, _ bool) (int, error) { return p.end.Write(bu
 func (p pipe) Close() error                              { return p.end.Close() }
 
 func TestPartitionHoldsTraffic(t *testing.T) {
-	d := Dir(t.TempDir())
+	d := fault.Dir(t.TempDir())
 	bubble.Test(t, func(t *testing.T) {
 		set := func(from, way string) {
 			must(t, d.Clear())
-			start(t, d, Fault{Side: []string{"osd.0"}, From: []string{from}, Way: way}, UntilHealed)
+			start(t, d, fault.Fault{Verb: fault.Cut, Side: []string{"osd.0"}, From: []string{from}, Way: way}, fault.UntilHealed)
 		}
 		to := func(name string) context.Context {
 			entity, err := wire.ParseEntity(name)
@@ -61,9 +62,9 @@ func TestPartitionHoldsTraffic(t *testing.T) {
 			}
 		}
 		inner := &pipes{}
-		gated := &transport{inner, &gate{daemon: "osd.0", dir: d}}
+		gated := &transport{inner, newGate(d, "osd.0")}
 
-		set("osd.7", In)
+		set("osd.7", fault.In)
 		if _, err := gated.Dial(to("osd.7"), "tcp://127.0.0.1:7", messenger.Dealer); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a dial across the partition returns %v, want a timeout", err)
 		}
@@ -75,14 +76,14 @@ func TestPartitionHoldsTraffic(t *testing.T) {
 
 		got := make([]byte, 4)
 		read := result(func() error { _, err := c.Read(got); return err })
-		set("osd.8", In) // change the rules while the read is blocked
+		set("osd.8", fault.In) // change the rules while the read is blocked
 		if n, err := c.Writev([][]byte{[]byte("ping")}, true); n != 4 || err != nil {
 			t.Errorf("a write in the open direction returns %d, %v", n, err)
 		}
 		if ended, _ := read(); ended {
 			t.Fatal("the echo crosses the partition")
 		}
-		set("osd.8", Out)
+		set("osd.8", fault.Out)
 		if ended, err := read(); !ended || err != nil || string(got) != "ping" {
 			t.Errorf("after healing, the read returns %q, %v (ended: %v)", got, err, ended)
 		}

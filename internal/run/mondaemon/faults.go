@@ -7,7 +7,7 @@ import (
 
 	"zeph/internal/core"
 	"zeph/internal/core/mon"
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/pkg/osdmap"
 )
 
@@ -17,7 +17,7 @@ const faultsInterval = time.Second
 // watchFaults posts the events of the cluster's injected faults whenever they change, until ended is closed. Outside a
 // lab and the Compose cluster, it returns at once.
 func watchFaults(post func(core.Event), ended <-chan struct{}) {
-	dir := cutgate.Dir(os.Getenv(cutgate.DirEnv))
+	dir := fault.Dir(os.Getenv(fault.DirEnv))
 	if dir == "" {
 		return
 	}

@@ -68,7 +68,7 @@ var Verbs = []Verb{
 		Needs: []string{"object"}, Takes: []string{"pool"}, On: []SelectorKind{Clients}, Where: onlySim, NoFault: true},
 	{Name: "hang", Doc: "OSD event loops stall, but the OSDs still respond to pings", Undo: "resume",
 		Needs: []string{"on"}, On: onOSDs, Where: onlySim},
-	{Name: "heal", Doc: "all links work again; with `on`, only those broken by the steps that acted on exactly these daemons",
+	{Name: "heal", Doc: "all links work again; with `on`, these daemons leave the side of each link fault, and a fault ends if they include its whole `from`",
 		On: onProcesses, Where: everywhere, ByHand: true, NoFault: true, After: linkVerbs},
 	{Name: "hold", Doc: "messages that `on` sends to `from` wait in order, until their connection is reset after 5 s; " +
 		"`clients` includes the client of put and get", Undo: "release",

@@ -41,13 +41,15 @@ func TestEveryPeerMessageIsHandled(t *testing.T) {
 	}
 }
 
-// TestEveryFaultIsUndone fails for a fault that a chaos target injects, but that its Undo ignores. A run would report
+// TestEveryFaultIsUndone fails for a fault that a deployment or chaos target injects, but that its Undo ignores. A run would report
 // such a fault as healed.
 func TestEveryFaultIsUndone(t *testing.T) {
 	permanent := []string{"leave", "replace", "rot"}
-	for _, file := range []string{"internal/lab/chaos/targets/lab.go", "internal/lab/chaos/targets/compose_fault.go"} {
+	for _, file := range []string{
+		"internal/lab/faults.go", "internal/lab/deployment/compose_faults.go", "internal/lab/chaos/targets/lab.go",
+	} {
 		undone := casesOf(t, file, "Undo")
-		for _, verb := range casesOf(t, file, "Do") {
+		for _, verb := range casesOf(t, file, "Inject") {
 			if !slices.Contains(undone, verb) && !slices.Contains(permanent, verb) {
 				t.Errorf("%s: Undo has no case for %q", file, verb)
 			}
@@ -62,7 +64,7 @@ func embeds(spec *ast.TypeSpec, name string) bool {
 	})
 }
 
-// casesOf returns the literals and pointer types that the case clauses of a function mention.
+// casesOf returns the literals, pointer types and verbs of faults that the case clauses of a function mention.
 func casesOf(t *testing.T, file, function string) []string {
 	t.Helper()
 	tree, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.SkipObjectResolution)
@@ -95,6 +97,12 @@ func mentionedBy(clause *ast.CaseClause) []string {
 				all = append(all, strings.Trim(node.Value, `"`))
 			case *ast.StarExpr:
 				all = append(all, types.ExprString(node))
+			case *ast.SelectorExpr:
+				if types.ExprString(node.X) == "fault" {
+					all = append(all, strings.ToLower(node.Sel.Name))
+				} else if node.Sel.Name == "EndsProcess" {
+					all = append(all, "kill", "stop")
+				}
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func TestNoStepFailsSilently(t *testing.T) {
 	ask[any](t, &e, "start", 1, "cluster: {mons: 1, osds: 3, hosts: 3, pg_num: 4}\nworkload: {writers: 1, think: 100ms}")
 	const done = `{"ok":true}`
 	for _, c := range []struct{ step, want string }{
-		{`"do": "heal", "on": "osd.1"`, "no partition has osd.1 as its side"},
+		{`"do": "heal", "on": "osd.1"`, "no partition has osd.1 on its side"},
 		{`"do": "drain", "on": "osd.1"`, "add a host first"},
 		{`"do": "weight", "on": "osd.1", "to": "heavy"`, `"error":"to: `},
 		{`"do": "add", "count": 1000`, "at most 16 OSDs"},

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/internal/net/monpoll"
 	"zeph/internal/view"
 	"zeph/internal/web/metrics"
@@ -136,6 +136,13 @@ func (c *collector) leader() string {
 		return ""
 	}
 	return c.answers.Status.Mons.Leader
+}
+
+// hasFailed reports whether the last poll got no reply. It is false before the first poll.
+func (c *collector) hasFailed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.answers.Err != nil
 }
 
 // scrape returns the data for the metrics endpoint.
@@ -275,7 +282,7 @@ func redact(f view.Frame, reported *status.Status) *redaction {
 // addTruth adds what is known about the daemons regardless of the monitors. It ignores errors, because the daemons
 // apply no fault from a list that they cannot read, and the frame of a lab that was removed already has no quorum.
 func (c *collector) addTruth(f *view.Frame, a *metrics.State) {
-	var faults []cutgate.Fault
+	var faults []fault.Fault
 	switch {
 	case c.cfg.Lab != nil:
 		faults, _ = c.cfg.Lab.Faults()
@@ -284,11 +291,11 @@ func (c *collector) addTruth(f *view.Frame, a *metrics.State) {
 	case c.cfg.FaultsDir == "":
 		return
 	case a.Err == nil:
-		faults, _ = cutgate.Dir(c.cfg.FaultsDir).List()
+		faults, _ = fault.Dir(c.cfg.FaultsDir).List()
 		c.roster = rosterOf(a.Status, a.Tree)
 		f.Daemons = presume(faults, c.roster)
 	default:
-		faults, _ = cutgate.Dir(c.cfg.FaultsDir).List()
+		faults, _ = fault.Dir(c.cfg.FaultsDir).List()
 		f.Daemons = presume(faults, c.roster.without(c.outage.silent))
 	}
 	f.Mons = c.outage.voters

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/view"
 	"zeph/internal/web/ui"
@@ -21,12 +21,12 @@ import (
 type composed struct {
 	*site
 	cluster *zephtest.Cluster
-	faults  cutgate.Dir
+	faults  fault.Dir
 }
 
 func startComposed(t *testing.T, c *zephtest.Cluster) *composed {
 	t.Helper()
-	r := &composed{cluster: c, faults: cutgate.Dir(t.TempDir())}
+	r := &composed{cluster: c, faults: fault.Dir(t.TempDir())}
 	cfg := ownedConfig(c)
 	cfg.Compose, cfg.FaultsDir = true, string(r.faults)
 	r.site = start(t, cfg)
@@ -69,7 +69,7 @@ func (r *composed) rejectsVisitors() {
 // partition writes a fault, which the daemons of this cluster do not read.
 func (r *composed) partition(side ...string) {
 	r.t.Helper()
-	if err := r.faults.Start([]cutgate.Fault{{Side: side}}, time.Hour); err != nil {
+	if err := r.faults.Start([]fault.Fault{{Verb: fault.Cut, Side: side}}, time.Hour); err != nil {
 		r.t.Fatal(err)
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/lab/chaos"
-	"zeph/internal/net/cutgate"
+	"zeph/internal/lab/chaos/faults"
 	"zeph/internal/run/guarded"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/web/ui"
@@ -53,7 +53,7 @@ const (
 
 // actions executes the steps that the web UI requests.
 type actions struct {
-	hands  *chaos.Hands
+	steps  *faults.Interactive
 	verbs  []string
 	cannot map[string]string // for each verb that this machine or lab does not support, the reason why
 	feed   *feed
@@ -72,9 +72,9 @@ func (a *actions) about(act Act, about *ui.About) {
 	if act == None && !a.isCompose {
 		return
 	}
-	a.verbs, about.Compose = chaos.OperatorVerbs(), a.isCompose
+	a.verbs, about.Compose = faults.OperatorVerbs(), a.isCompose
 	if act == Faults || about.Compose {
-		can, cannot := a.hands.FaultVerbs()
+		can, cannot := a.steps.FaultVerbs()
 		a.verbs = slices.Concat(a.verbs, can, []string{"load"})
 		if act == Faults { // under Compose, no tool would make the others available
 			a.cannot = cannot
@@ -118,7 +118,7 @@ func (a *actions) preview(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusServiceUnavailable, err)
 		return
 	}
-	p, err := a.hands.Preview(ctx, step, c)
+	p, err := a.steps.Preview(ctx, step, c)
 	if err != nil {
 		refuse(w, codeOf(err), err)
 		return
@@ -187,8 +187,8 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	}
 	switch {
 	case !a.isCompose:
-	case expires(step):
-		step.For = cmp.Or(step.For, cutgate.DefaultDuration)
+	case fault.GatesMake(step.Do):
+		step.For = cmp.Or(step.For, fault.DefaultDuration)
 	case step.For != 0:
 		return fmt.Errorf("%s: expected no key for: under Compose, only cut and delay take a duration", step.Do)
 	}
@@ -196,23 +196,28 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	if err != nil {
 		return err
 	}
-	if err := a.hands.Pin(ctx, step, c, a.with.leader()); err != nil { // a replay has other primaries and leaders
+	if err := a.steps.Pin(ctx, step, c, a.with.leader()); err != nil { // a replay has other primaries and leaders
 		return err
 	}
+	record := takenStep{Step: *step}
 	if slices.Contains([]string{"add", "create", "pool"}, step.Do) {
-		if err := a.taken.keepShape(ctx, c); err != nil {
+		if record.Before, err = shapeOf(ctx, c); err != nil {
 			return err
 		}
 		defer a.noteShape(ctx, c)
-	} else if known, _ := a.taken.shapes(); known == nil && a.with.leader() != "" {
+	} else if a.with.leader() != "" && !a.taken.hasShape() {
 		a.noteShape(ctx, c)
 	}
-	began := time.Now()
-	undo, err := a.hands.Take(ctx, step, c, a.with.leader())
+	record.At = time.Now()
+	undo, err := a.steps.Take(ctx, step, c, a.with.leader())
 	if err != nil {
 		return err
 	}
-	a.taken.add(*step, began)
+	if !faults.IsInFaultHistory(step.Do) {
+		if err := a.taken.add(record); err != nil {
+			a.tellOwner(fmt.Sprintf("a copied scenario will be missing the step %v: %v", step, err))
+		}
+	}
 	a.announce("", step)
 	if undo != nil && step.For > 0 && !a.isCompose {
 		a.undoing.Go(func() {
@@ -231,9 +236,6 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	}
 	return nil
 }
-
-// expires reports whether a step is a network fault of the kinds that a gate ends by itself.
-func expires(step *scenario.Step) bool { return step.Do == "cut" || step.Do == "delay" }
 
 // switchLoad starts or stops the load generator. Unlike other steps, it is not added to the recorded scenario, because
 // a scenario defines its own workload.

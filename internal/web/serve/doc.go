@@ -27,7 +27,8 @@
 //	quorum.go     what the web UI says while the monitors have no leader
 //	do.go         steps taken in the web UI: operator commands, and growth and faults in a lab
 //	load.go       the load that the web UI can start
-//	replay.go     these steps as a scenario
+//	replay.go     records these steps, and exports them as a scenario
+//	replay_steps.go the steps that repeat the history of the cluster's faults
 //	replay_shape.go the cluster on which that scenario starts
 //	objects.go    the placement of objects, and access to a lab's objects
 //	objects_limits.go the turns and memory of requests for objects

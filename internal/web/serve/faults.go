@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"zeph/internal/core/mon/softstate"
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/internal/text/shell"
 	"zeph/internal/view"
 	"zeph/pkg/osdmap"
@@ -15,7 +15,7 @@ import (
 
 // PresumedDaemons is like LabDaemons, for a cluster that is not a lab. It returns the daemons that the faults name, and
 // the given monitors, such as "a". It returns nil if there are no faults.
-func PresumedDaemons(faults []cutgate.Fault, mons []string) []view.Daemon {
+func PresumedDaemons(faults []fault.Fault, mons []string) []view.Daemon {
 	return presume(faults, roster{mons: mons})
 }
 
@@ -55,8 +55,8 @@ func (r roster) without(silentMons []string) roster {
 
 // presume returns the daemons with the state in which the faults have left them, or nil if there are no faults.
 // Processes cannot be observed outside a lab, so a daemon that is missing counts only if a fault explains its absence.
-func presume(faults []cutgate.Fault, r roster) []view.Daemon {
-	if faults = cutgate.Visible(faults); len(faults) == 0 {
+func presume(faults []fault.Fault, r roster) []view.Daemon {
+	if faults = fault.Visible(faults); len(faults) == 0 {
 		return nil
 	}
 	names := slices.Clone(r.osds)
@@ -65,14 +65,14 @@ func presume(faults []cutgate.Fault, r roster) []view.Daemon {
 	}
 	var affected []string
 	for _, f := range faults {
-		names, affected = slices.Concat(names, f.Side, f.From), append(affected, f.Side...)
+		names, affected = slices.Concat(names, f.Side, fault.Without(f.From, fault.Others)), append(affected, f.Side...)
 	}
 	slices.Sort(names)
 	var daemons []view.Daemon
 	for _, name := range slices.Compact(names) {
 		isExplained := slices.Contains(affected, name) && !slices.Contains(r.stopped, name)
 		state := presumedState(name, faults)
-		if name != cutgate.Clients && (isExplained || state != view.Runs || !slices.Contains(r.missing, name)) {
+		if name != fault.Clients && (isExplained || state != view.Runs || !slices.Contains(r.missing, name)) {
 			daemons = append(daemons, view.Daemon{Name: name, State: state, Presumed: true})
 		}
 	}
@@ -80,13 +80,13 @@ func presume(faults []cutgate.Fault, r roster) []view.Daemon {
 	return daemons
 }
 
-func presumedState(daemon string, faults []cutgate.Fault) view.State {
+func presumedState(daemon string, faults []fault.Fault) view.State {
 	for _, f := range faults {
 		switch {
 		case !slices.Contains(f.Side, daemon):
 		case f.EndsProcess():
 			return view.Dead
-		case f.Verb == cutgate.Pause:
+		case f.Verb == fault.Pause:
 			return view.Paused
 		}
 	}
@@ -94,16 +94,16 @@ func presumedState(daemon string, faults []cutgate.Fault) view.State {
 }
 
 // applyFaults adds the effects of partitions and delays to the daemons.
-func applyFaults(daemons []view.Daemon, faults []cutgate.Fault) {
-	for _, f := range cutgate.Visible(faults) {
+func applyFaults(daemons []view.Daemon, faults []fault.Fault) {
+	for _, f := range fault.Visible(faults) {
 		separates := func(a, b string) bool { return f.Affects(a, b) || f.Affects(b, a) }
 		for i := range daemons {
 			d := &daemons[i]
 			if !f.IsPartition() {
-				d.Delayed = d.Delayed || (f.Verb == cutgate.Delay && slices.Contains(f.Side, d.Name))
+				d.Delayed = d.Delayed || (f.Verb == fault.Delay && slices.Contains(f.Side, d.Name))
 				continue
 			}
-			d.CutFromClients = d.CutFromClients || separates(d.Name, cutgate.Clients)
+			d.CutFromClients = d.CutFromClients || separates(d.Name, fault.Clients)
 			for _, other := range daemons {
 				if separates(d.Name, other.Name) && !slices.Contains(d.CutFrom, other.Name) {
 					d.CutFrom = append(d.CutFrom, other.Name)
@@ -115,8 +115,8 @@ func applyFaults(daemons []view.Daemon, faults []cutgate.Fault) {
 }
 
 // sidesOf returns the daemons that each visible partition names.
-func sidesOf(faults []cutgate.Fault) (sides [][]string) {
-	for _, f := range cutgate.Visible(faults) {
+func sidesOf(faults []fault.Fault) (sides [][]string) {
+	for _, f := range fault.Visible(faults) {
 		if f.IsPartition() {
 			sides = append(sides, f.Side)
 		}
@@ -125,8 +125,8 @@ func sidesOf(faults []cutgate.Fault) (sides [][]string) {
 }
 
 // ViewOf returns the faults that observers show.
-func ViewOf(faults []cutgate.Fault) (shown []view.Fault) {
-	for _, f := range cutgate.Visible(faults) {
+func ViewOf(faults []fault.Fault) (shown []view.Fault) {
+	for _, f := range fault.Visible(faults) {
 		one := view.Fault{
 			Verb: f.Verb, Side: f.Side, From: f.From, Effect: f.Effect(), Ending: f.Ending(time.Now()),
 			DelayUS: f.Delay.Microseconds(), OfRun: f.OfRun,

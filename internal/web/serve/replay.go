@@ -6,128 +6,121 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
 )
 
+// A replay has two sources. The faults come from the history of the cluster's list, so it does not matter who has injected
+// or healed them, or how. The web UI records its other steps itself.
+
 const (
 	firstStep = 3 * time.Second // offset of a scenario's first step; gives its clients time to start
-	maxSteps  = 500             // number of recent steps kept
+	maxSteps  = 250             // number of recent steps kept, apart from faults
 )
 
-// taken records the steps taken in the web UI and their times, so that they can be replayed as a scenario.
+// taken records the web UI's steps that are not faults. It keeps them beside the list of faults if there is one, so that
+// they outlast this process.
 type taken struct {
-	mu    sync.Mutex
-	steps []scenario.Step // At is relative to began
-	began time.Time
+	dir fault.Dir // empty if the cluster has no list of faults
 
-	initial *shape // before the first step that added or changed OSDs or pools; nil if there has been no such step
-	latest  *shape // as the monitors last described it; nil if they never have
+	mu     sync.Mutex
+	memory recording // used only without dir
 }
 
-// add records a step that was taken at the given time.
-func (t *taken) add(step scenario.Step, at time.Time) {
+// recording is the content of steps.json.
+type recording struct {
+	Steps  []takenStep `json:"steps,omitempty"`
+	Latest *shape      `json:"latest,omitempty"` // as the monitors last described it; nil if they never have
+}
+
+type takenStep struct {
+	At     time.Time     `json:"at"`
+	Step   scenario.Step `json:"step"`
+	Before *shape        `json:"before,omitempty"` // set if the step adds or changes OSDs or pools
+}
+
+func (t *taken) read() (r recording, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.steps) == 0 {
-		t.began = at
+	if t.dir == "" {
+		return t.memory, nil
 	}
-	step.At = at.Sub(t.began).Truncate(time.Millisecond)
-	if step.Do == "heal" {
-		t.dropExpiry(&step)
-	}
-	t.steps = append(t.steps, step)
-	if len(t.steps) > maxSteps {
-		t.steps = t.steps[1:]
-	}
+	err = t.dir.ReadSteps(&r)
+	return r, err
 }
 
-// dropExpiry removes the duration from the faults that a step heals early, so that a replay does not wait for it.
-func (t *taken) dropExpiry(heal *scenario.Step) {
-	on := heal.Selectors()
-	for i := range t.steps {
-		s := &t.steps[i]
-		isActive := expires(s) && s.At+s.For > heal.At
-		if isActive && (len(on) == 0 || slices.Equal(on, s.Selectors())) {
-			s.For = 0
-		}
-	}
-}
-
-// shapes returns the layout on which a replay starts, and the latest one. Both are nil if none is known.
-func (t *taken) shapes() (first, latest *shape) {
+func (t *taken) edit(change func(*recording)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return cmp.Or(t.initial, t.latest), t.latest
-}
-
-// readShape asks the monitors for the latest layout.
-func (t *taken) readShape(ctx context.Context, cluster *client.Client) error {
-	now, err := shapeOf(ctx, cluster)
-	if err != nil {
-		return err
+	if t.dir == "" {
+		change(&t.memory)
+		return nil
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.latest = now
-	return nil
+	var r recording
+	return t.dir.EditSteps(&r, func() { change(&r) })
 }
 
-// keepShape fixes the layout on which a replay starts. Call it before each step that changes the layout.
-func (t *taken) keepShape(ctx context.Context, cluster *client.Client) error {
-	if err := t.readShape(ctx, cluster); err != nil {
-		return err
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.initial = cmp.Or(t.initial, t.latest)
-	return nil
+func (t *taken) add(step takenStep) error {
+	return t.edit(func(r *recording) { r.Steps = append(r.Steps[max(0, len(r.Steps)+1-maxSteps):], step) })
 }
 
-// noteShape reads the layout if that is possible, for an export at a time when the monitors have no quorum.
-func (a *actions) noteShape(ctx context.Context, cluster *client.Client) {
+func (t *taken) hasShape() bool {
+	r, _ := t.read()
+	return r.Latest != nil
+}
+
+// noteShape reads the layout if that is possible, and stores it for an export at a time when the monitors have no quorum.
+func (a *actions) noteShape(ctx context.Context, cluster *client.Client) *shape {
 	ctx, cancel := context.WithTimeout(ctx, monTimeout)
 	defer cancel()
-	_ = a.taken.readShape(ctx, cluster) // the previous layout stays
+	now, err := shapeOf(ctx, cluster)
+	if err == nil {
+		_ = a.taken.edit(func(r *recording) { r.Latest = now }) // the previous layout stays
+	}
+	return now
 }
 
-// list returns the recorded steps, shifted so that the first one occurs at firstStep.
-func (t *taken) list() []scenario.Step {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	steps := make([]scenario.Step, len(t.steps))
-	for i, s := range t.steps {
-		s.At += firstStep - t.steps[0].At
-		steps[i] = s
+// replay returns what has happened so far, and the layout that was stored last.
+func (a *actions) replay(ctx context.Context) (*replay, *shape, error) {
+	recorded, err := a.taken.read()
+	if err != nil || a.taken.dir == "" {
+		return newReplay(nil, nil, recorded.Steps), recorded.Latest, err
 	}
-	return steps
+	if l := a.with.cfg.Lab; l != nil {
+		_ = l.SettleFaults(ctx) // otherwise a fault whose effect has just ended lasts longer in the replay
+	}
+	active, ended, err := a.taken.dir.History()
+	return newReplay(active, ended, recorded.Steps), recorded.Latest, err
 }
 
 // done responds with a scenario file that replays the steps taken so far on a cluster with the same layout.
 func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), askTimeout)
 	defer cancel()
-	steps := a.taken.list()
-	if len(steps) == 0 {
-		refuse(w, http.StatusNotFound, errors.New("no steps have been taken in the web UI yet: break something first"))
+	past, latest, err := a.replay(ctx)
+	switch {
+	case err != nil:
+		refuse(w, http.StatusInternalServerError, err)
+		return
+	case len(past.steps)+len(past.leftOut) == 0:
+		refuse(w, http.StatusNotFound, errors.New("no steps have been taken yet: break something first"))
 		return
 	}
-	if known, _ := a.taken.shapes(); known == nil || a.with.leader() != "" {
+	if latest == nil || !a.with.hasFailed() {
 		if cluster, err := a.with.connected(ctx); err == nil {
-			a.noteShape(ctx, cluster)
+			latest = cmp.Or(a.noteShape(ctx, cluster), latest)
 		}
 	}
-	first, latest := a.taken.shapes()
-	if first == nil {
+	if latest == nil {
 		refuse(w, http.StatusServiceUnavailable, errors.New("a scenario needs the cluster's layout and settings, but the "+
 			"monitors have not sent them: try again when they have a quorum"))
 		return
 	}
-	file, err := first.export(steps, latest.m)
+	file, err := past.export(latest)
 	if err != nil {
 		refuse(w, http.StatusInternalServerError, err)
 		return

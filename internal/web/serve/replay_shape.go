@@ -20,9 +20,27 @@ import (
 
 // shape is what a scenario can express of a cluster at one moment.
 type shape struct {
-	m        *osdmap.Map
-	mons     []string // their names, sorted
-	settings []status.Setting
+	Mons     []string          `json:"mons"` // their names, sorted
+	OSDs     []placedOSD       `json:"osds"`
+	Pools    []shapePool       `json:"pools"`
+	Settings map[string]string `json:"settings"` // except the ones for single daemons and for authentication
+}
+
+type placedOSD struct {
+	Name string `json:"name"`
+	Host string `json:"host"` // the OSD's own name if it is in no host
+	Rack string `json:"rack,omitempty"`
+}
+
+type shapePool struct {
+	ID      osdmap.PoolID `json:"id"`
+	Name    string        `json:"name"`
+	PGs     int           `json:"pg_num"`
+	Size    int           `json:"size"`
+	MinSize int           `json:"min_size"`
+	K       int           `json:"k,omitempty"`
+	Domain  string        `json:"failure_domain"`
+	Lease   time.Duration `json:"lease_ns"`
 }
 
 func shapeOf(ctx context.Context, cluster *client.Client) (*shape, error) {
@@ -38,34 +56,59 @@ func shapeOf(ctx context.Context, cluster *client.Client) (*shape, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &shape{m, monNames(now), config.Settings}, nil
+	return newShape(m, monNames(now), config.Settings), nil
 }
 
-// export returns a scenario file that takes the steps on a cluster of this shape. latest is the cluster's map after the
-// steps, which tells where added OSDs went.
-func (sh *shape) export(steps []scenario.Step, latest *osdmap.Map) ([]byte, error) {
+func newShape(m *osdmap.Map, mons []string, settings []status.Setting) *shape {
+	sh := &shape{Mons: mons, Settings: map[string]string{}}
+	locations := preview.Locations(m.Crush())
+	for id := range m.OSDs() {
+		above := make(map[string]string)
+		for _, bucket := range strings.Fields(locations[id.String()]) {
+			kind, name, _ := strings.Cut(bucket, "=")
+			above[kind] = name
+		}
+		sh.OSDs = append(sh.OSDs, placedOSD{id.String(), cmp.Or(above["host"], id.String()), above["rack"]})
+	}
+	for p := range m.Pools() {
+		sh.Pools = append(sh.Pools, shapePool{
+			ID: p.ID, Name: p.Name, PGs: int(p.PGNum), Size: int(p.Size), MinSize: int(p.MinSize), K: int(p.K),
+			Domain: domainOf(m.Crush(), p.Rule), Lease: time.Duration(p.LeaseMS()) * time.Millisecond,
+		})
+	}
+	for _, set := range settings { // a value for a daemon type is listed after the global one, and replaces it
+		hasOtherDefault := set.Who == "default" && set.Name == "mon_osd_down_out_interval"
+		forAllDaemons := slices.Contains([]string{"global", "mon", "osd"}, set.Who)
+		if hasOtherDefault || (forAllDaemons && !strings.HasPrefix(set.Name, "auth_")) {
+			sh.Settings[set.Name] = set.Value
+		}
+	}
+	return sh
+}
+
+// export returns the replay as a scenario file. latest is the cluster's shape after the steps, which tells where added
+// OSDs went.
+func (r *replay) export(latest *shape) ([]byte, error) {
+	sh := cmp.Or(r.initial, latest)
 	s, err := sh.withSettings()
 	if err != nil {
 		return nil, err
 	}
-	s.Name, s.About, s.Mons = "from-the-page", "steps recorded in a cluster's web UI", len(sh.mons)
-	n := numbering{mons: slices.Clone(sh.mons)}
-	n.add(sh.m)
+	s.Name, s.About, s.Mons = "from-the-page", "steps recorded in a cluster's web UI", len(sh.Mons)
+	n := numbering{mons: slices.Clone(sh.Mons)}
+	n.add(sh)
 	s.OSDs, s.Hosts = len(n.osds), len(n.hosts)
 	s.OSDHosts = slices.Clone(n.osdHosts)
-	for p := range sh.m.Pools() {
-		s.Pools = append(s.Pools, scenario.Pool{
-			Name: p.Name, PGs: int(p.PGNum), Size: int(p.Size), MinSize: int(p.MinSize), K: int(p.K),
-			Domain: domainOf(sh.m.Crush(), p.Rule),
-		})
-		s.Lease = cmp.Or(s.Lease, time.Duration(p.LeaseMS())*time.Millisecond)
+	for _, p := range sh.Pools {
+		s.Pools = append(s.Pools, scenario.Pool{Name: p.Name, PGs: p.PGs, Size: p.Size, MinSize: p.MinSize, K: p.K, Domain: p.Domain})
+		s.Lease = cmp.Or(s.Lease, p.Lease)
 	}
 	n.add(latest)
 	if !slices.Equal(n.racks, []string{""}) {
 		s.HostRacks = n.hostRacks
 	}
 	next := s.OSDs
-	for _, step := range withCauses(steps) {
+	for _, step := range r.steps {
 		step.On, step.From = n.translate(step.Selectors()), n.translate(step.From)
 		step.OSD, step.Mon, step.Host, step.Rack = nil, nil, nil, nil
 		if step.Do == "add" && step.On == nil && next+step.Count <= len(n.osds) { // each OSD got a host of its own
@@ -79,39 +122,20 @@ func (sh *shape) export(steps []scenario.Step, latest *osdmap.Map) ([]byte, erro
 	}
 	s.Fill()
 	note := "# A scenario numbers hosts and racks from 0.\n"
+	for _, f := range r.leftOut {
+		note += "# Left out, because no step stands for it: " + f + "\n"
+	}
 	if err := s.Validate(); err != nil { // for example, a pool has more replicas than the cluster has hosts
 		note += "# Edit this file before you run it: " + strings.ReplaceAll(err.Error(), "\n", "; ") + "\n"
 	}
 	return append([]byte(note), s.Format()...), nil
 }
 
-// withCauses omits the steps that end a fault from outside the web UI, such as a partition by zeph chaos cut. A replay
-// does not have that fault, so they would fail it.
-func withCauses(steps []scenario.Step) []scenario.Step {
-	var kept []scenario.Step
-	for _, step := range steps {
-		causes := scenario.VerbNamed(step.Do).After
-		if causes == nil || slices.ContainsFunc(kept, func(s scenario.Step) bool { return slices.Contains(causes, s.Do) }) {
-			kept = append(kept, step)
-		}
-	}
-	return kept
-}
-
-// withSettings returns an unfilled scenario that has the cluster's settings, except those for single daemons and for
-// authentication.
+// withSettings returns an unfilled scenario that has the cluster's settings.
 func (sh *shape) withSettings() (*scenario.Scenario, error) {
-	values := make(map[string]string)
-	for _, set := range sh.settings { // a value for a daemon type is listed after the global one, and replaces it
-		hasOtherDefault := set.Who == "default" && set.Name == "mon_osd_down_out_interval"
-		forAllDaemons := slices.Contains([]string{"global", "mon", "osd"}, set.Who)
-		if hasOtherDefault || (forAllDaemons && !strings.HasPrefix(set.Name, "auth_")) {
-			values[set.Name] = set.Value
-		}
-	}
 	text := "swarm: true\nsettings:\n" // Parse does not fill a swarm scenario
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		text += fmt.Sprintf("  %s: %q\n", name, values[name])
+	for _, name := range slices.Sorted(maps.Keys(sh.Settings)) {
+		text += fmt.Sprintf("  %s: %q\n", name, sh.Settings[name])
 	}
 	s, err := scenario.Parse("the cluster's settings", []byte(text))
 	if err != nil {
@@ -138,26 +162,18 @@ type numbering struct {
 	osdHosts, hostRacks             []string // as in scenario.Scenario
 }
 
-// add numbers everything in a map that has no number yet.
-func (n *numbering) add(m *osdmap.Map) {
-	locations := preview.Locations(m.Crush())
-	for id := range m.OSDs() {
-		osd := id.String()
-		if slices.Contains(n.osds, osd) {
+// add numbers everything in a shape that has no number yet.
+func (n *numbering) add(sh *shape) {
+	for _, osd := range sh.OSDs {
+		if slices.Contains(n.osds, osd.Name) {
 			continue
 		}
-		above := make(map[string]string)
-		for _, bucket := range strings.Fields(locations[osd]) {
-			kind, name, _ := strings.Cut(bucket, "=")
-			above[kind] = name
+		if !slices.Contains(n.hosts, osd.Host) {
+			n.hostRacks = append(n.hostRacks, fmt.Sprint("r", number(&n.racks, osd.Rack)))
 		}
-		host := cmp.Or(above["host"], osd)
-		if !slices.Contains(n.hosts, host) {
-			n.hostRacks = append(n.hostRacks, fmt.Sprint("r", number(&n.racks, above["rack"])))
-		}
-		n.osds, n.osdHosts = append(n.osds, osd), append(n.osdHosts, fmt.Sprint("h", number(&n.hosts, host)))
+		n.osds, n.osdHosts = append(n.osds, osd.Name), append(n.osdHosts, fmt.Sprint("h", number(&n.hosts, osd.Host)))
 	}
-	for p := range m.Pools() {
+	for _, p := range sh.Pools {
 		number(&n.pools, fmt.Sprint(int64(p.ID)))
 	}
 }

@@ -33,17 +33,18 @@ func TestExport(t *testing.T) {
 		}
 		return all
 	}
-	sh := &shape{m: before, mons: []string{"d"}, settings: []status.Setting{
+	sh := newShape(before, []string{"d"}, []status.Setting{
 		{Who: "default", Name: "mon_osd_down_out_interval", Value: "60s"}, {Who: "default", Name: "osd_max_scrubs", Value: "1"},
 		{Who: "global", Name: "osd_max_backfills", Value: "4"}, {Who: "osd", Name: "osd_max_backfills", Value: "8"},
 		{Who: "mon", Name: "target_max_misplaced_ratio", Value: "1"},
-	}}
-	text, err := sh.export([]scenario.Step{
+	})
+	past := &replay{initial: sh, steps: []scenario.Step{
 		{At: time.Second, Do: "kill", On: on("osd.2, host h5")},
 		{At: 2 * time.Second, Do: "add", Count: 1, On: on("host h3")},
 		{At: 3 * time.Second, Do: "cut", OSD: []string{"5"}, From: on("rack r1")},
 		{At: 4 * time.Second, Do: "pause", On: on("mon.d")},
-	}, after)
+	}}
+	text, err := past.export(newShape(after, sh.Mons, nil))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/lab/chaos"
 	"zeph/internal/lab/chaos/faults"
 	"zeph/internal/net/connlimit"
 	"zeph/internal/web/metrics"
@@ -70,11 +70,14 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{cfg: cfg, feed: newFeed(), stats: lines{atOnce: statsPerPG}}
 	s.collector = newCollector(cfg, s.feed)
-	s.actions = &actions{hands: chaos.NewHands(cfg.Lab), feed: s.feed, with: s.collector, isCompose: cfg.Compose}
+	s.actions = &actions{steps: new(faults.Interactive), feed: s.feed, with: s.collector, isCompose: cfg.Compose}
 	s.actions.load = &load{connect: cfg.Connect, say: s.actions.tellOwner}
 	s.collector.loaded = s.actions.load.running.Load
-	if cfg.Compose && cfg.FaultsDir != "" {
-		s.actions.hands = faults.NewGateHands(cfg.FaultsDir)
+	switch dir := fault.Dir(cfg.FaultsDir); {
+	case cfg.Lab != nil:
+		s.actions.steps, s.actions.taken.dir = faults.InLab(cfg.Lab), cfg.Lab.FaultList()
+	case cfg.Compose && dir != "":
+		s.actions.steps, s.actions.taken.dir = faults.InContainer(dir), dir
 	}
 	return s, nil
 }

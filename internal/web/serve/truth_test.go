@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/net/cutgate"
 	"zeph/internal/run/runninglab"
 	"zeph/internal/view"
 )
@@ -30,20 +30,20 @@ func TestCutFrom(t *testing.T) {
 	t.Parallel()
 	names := []string{"mon.a", "osd.0", "osd.1", "osd.2"}
 	for _, c := range []struct {
-		cut  cutgate.Fault
+		cut  fault.Fault
 		want map[string][]string
 	}{
-		{cutgate.Fault{Verb: cutgate.Cut, Side: names[2:3]}, map[string][]string{"mon.a": {"osd.1"}, "osd.0": {"osd.1"}, "osd.1": {"mon.a", "osd.0", "osd.2"}, "osd.2": {"osd.1"}}},
-		{cutgate.Fault{Verb: cutgate.Cut, Side: names[2:3], From: []string{"osd.2"}, Way: cutgate.In}, map[string][]string{"osd.1": {"osd.2"}, "osd.2": {"osd.1"}}},
-		{cutgate.Fault{Verb: cutgate.Cut, Side: names[2:3], From: []string{cutgate.Clients}}, map[string][]string{}},
-		{cutgate.Fault{Verb: cutgate.Delay, Side: names[2:3]}, map[string][]string{}},
+		{fault.Fault{Verb: fault.Cut, Side: names[2:3]}, map[string][]string{"mon.a": {"osd.1"}, "osd.0": {"osd.1"}, "osd.1": {"mon.a", "osd.0", "osd.2"}, "osd.2": {"osd.1"}}},
+		{fault.Fault{Verb: fault.Cut, Side: names[2:3], From: []string{"osd.2"}, Way: fault.In}, map[string][]string{"osd.1": {"osd.2"}, "osd.2": {"osd.1"}}},
+		{fault.Fault{Verb: fault.Cut, Side: names[2:3], From: []string{fault.Clients}}, map[string][]string{}},
+		{fault.Fault{Verb: fault.Delay, Side: names[2:3]}, map[string][]string{}},
 	} {
 		got := make(map[string][]string)
 		var daemons []view.Daemon
 		for _, name := range names {
 			daemons = append(daemons, view.Daemon{Name: name})
 		}
-		applyFaults(daemons, []cutgate.Fault{c.cut})
+		applyFaults(daemons, []fault.Fault{c.cut})
 		for _, d := range daemons {
 			if d.CutFrom != nil {
 				got[d.Name] = d.CutFrom

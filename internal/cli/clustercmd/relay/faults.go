@@ -7,19 +7,19 @@ import (
 	"net"
 	"time"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/internal/net/socks"
 )
 
 // faultsReply is the relay's reply to Faults.
 type faultsReply struct {
-	Faults []cutgate.Fault `json:"faults"`
-	Now    time.Time       `json:"now"` // the relay may run in a virtual machine, with a clock of its own
+	Faults []fault.Fault `json:"faults"`
+	Now    time.Time     `json:"now"` // the relay may run in a virtual machine, with a clock of its own
 }
 
 // Faults asks the relay at a proxy's URL for the cluster's injected faults, apart from the hidden ones. It needs neither
 // a key nor a quorum.
-func Faults(ctx context.Context, url string) ([]cutgate.Fault, error) {
+func Faults(ctx context.Context, url string) ([]fault.Fault, error) {
 	proxy, err := socks.ParseProxy(url)
 	if err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func Faults(ctx context.Context, url string) ([]cutgate.Fault, error) {
 	if err := json.Unmarshal(text, &reply); err != nil {
 		return nil, err
 	}
-	cutgate.Rebase(reply.Faults, reply.Now)
+	fault.Rebase(reply.Faults, reply.Now)
 	return reply.Faults, nil
 }
 
@@ -41,7 +41,7 @@ func (s *server) tellFaults(w io.Writer) {
 	reply := faultsReply{Now: time.Now()}
 	if s.faults != "" {
 		all, _ := s.faults.List() // if the list is unreadable, none of it applies
-		reply.Faults = cutgate.Visible(all)
+		reply.Faults = fault.Visible(all)
 	}
 	for i := range reply.Faults {
 		reply.Faults[i].Container = "" // only the host's engine has a use for it
@@ -53,7 +53,7 @@ func (s *server) tellFaults(w io.Writer) {
 const settleInterval = 2 * time.Second
 
 // settleFaults keeps the list of faults current until ctx is done, because the daemons can only read it.
-func settleFaults(ctx context.Context, dir cutgate.Dir) {
+func settleFaults(ctx context.Context, dir fault.Dir) {
 	for dir != "" && ctx.Err() == nil {
 		_ = dir.Settle() // readers reach the same result for as long as the daemon runs
 		sleep(ctx, settleInterval)

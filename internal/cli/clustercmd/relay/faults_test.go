@@ -6,14 +6,14 @@ import (
 	"log/slog"
 	"testing"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/internal/net/socks"
 )
 
 func TestRelayTellsVisibleFaults(t *testing.T) {
-	l, dir := listen(t), cutgate.Dir(t.TempDir())
-	faults := []cutgate.Fault{{Side: []string{"osd.0"}, Hidden: true}, {Verb: cutgate.Kill, Side: []string{"osd.1"}}}
-	if err := dir.Start(faults, cutgate.UntilHealed); err != nil {
+	l, dir := listen(t), fault.Dir(t.TempDir())
+	faults := []fault.Fault{{Verb: fault.Cut, Side: []string{"osd.0"}, Hidden: true}, {Verb: fault.Kill, Side: []string{"osd.1"}}}
+	if err := dir.Start(faults, fault.UntilHealed); err != nil {
 		t.Fatal(err)
 	}
 	s := &server{slots: make(chan struct{}, 1), log: &limitedLog{to: slog.New(slog.DiscardHandler)}, faults: dir}

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"zeph/internal/net/cutgate"
+	"zeph/internal/fault"
 	"zeph/internal/net/socks"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
@@ -22,7 +22,7 @@ type Config struct {
 	Connect        func(context.Context) (*client.Client, error) // connects to read the maps; retried on failure
 	MaxConnections int
 	Logger         *slog.Logger
-	Faults         cutgate.Dir // the list of injected faults; empty if the cluster has none
+	Faults         fault.Dir // the list of injected faults; empty if the cluster has none
 }
 
 const (
@@ -40,7 +40,7 @@ type server struct {
 	dial   socks.DialFunc
 	slots  chan struct{} // holds one element for each open connection
 	log    *limitedLog
-	faults cutgate.Dir
+	faults fault.Dir
 }
 
 // Run serves clients until ctx is done. It then closes the listener and all connections.

@@ -9,6 +9,7 @@ import (
 	"zeph/internal/lab/chaos/cause"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 )
 
 // An injection can fail because of the run or its tools, which says nothing about the cluster. But it can also be the
@@ -16,18 +17,18 @@ import (
 
 // recordFailure records that a fault could not be injected. wasEnded is the result of isEndedByAnother from before the
 // attempt.
-func (in *injector) recordFailure(m record.Mark, err error, wasEnded bool) {
-	if !in.blamesDaemon(m, err, wasEnded) {
+func (tr *tracker) recordFailure(m record.Mark, err error, wasEnded bool) {
+	if !tr.blamesDaemon(m, err, wasEnded) {
 		err = cause.Errorf(record.NotInjected, "%v", err)
-		in.mu.Lock()
-		in.notInjected[m.N] = true
-		in.mu.Unlock()
+		tr.mu.Lock()
+		tr.notInjected[m.N] = true
+		tr.mu.Unlock()
 	}
-	in.journal.Fail("%v: %v", *m.Fault, err)
+	tr.journal.Fail("%s: %v", m.Fault.Action(), err)
 }
 
 // blamesDaemon reports whether a failed injection may show that the daemon has misbehaved.
-func (in *injector) blamesDaemon(m record.Mark, err error, wasEnded bool) bool {
+func (tr *tracker) blamesDaemon(m record.Mark, err error, wasEnded bool) bool {
 	switch {
 	case errors.Is(err, lab.ErrKeptRunning), cause.Of(err) == record.Corrupt:
 		return true
@@ -36,17 +37,16 @@ func (in *injector) blamesDaemon(m record.Mark, err error, wasEnded bool) bool {
 	case isUndoneByRestart(m): // such a fault starts with a restart too, in which the daemon may have hung
 		return !errors.Is(err, targets.ErrCannot)
 	}
-	daemons, _ := in.target.Daemons(context.Background()) // without a list, there is no evidence
-	hasExited := func(d targets.Daemon) bool { return d.Name == m.Fault.Daemon && d.State == targets.Gone }
+	daemons, _ := tr.target.Daemons(context.Background()) // without a list, there is no evidence
+	hasExited := func(d deployment.Daemon) bool { return d.Name == m.Fault.Daemon() && d.State == deployment.Gone }
 	return cause.Of(err) == record.Exited || slices.ContainsFunc(daemons, hasExited)
 }
 
 // isEndedByAnother reports whether another of the run's faults has killed or stopped a fault's daemon.
-func (in *injector) isEndedByAnother(m record.Mark) bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return slices.ContainsFunc(in.active[m.Fault.Daemon], func(other record.Mark) bool {
-		endsProcess := other.Fault.Verb == "kill" || other.Fault.Verb == "stop"
-		return other.N != m.N && endsProcess && !in.notInjected[other.N]
+func (tr *tracker) isEndedByAnother(m record.Mark) bool {
+	tr.mu.Lock()
+	defer tr.mu.Unlock()
+	return slices.ContainsFunc(tr.active[m.Fault.Daemon()], func(other record.Mark) bool {
+		return other.N != m.N && other.Fault.EndsProcess() && !tr.notInjected[other.N]
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"zeph/internal/lab/chaos/cause"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/osdmap"
 )
@@ -29,7 +30,7 @@ func (c *cluster) layout(r *rand.Rand) (*scenario.Layout, error) {
 
 // newLayout returns the layout of a cluster. m may be nil. leader is the name of the leader monitor, such as "a", or
 // empty if unknown.
-func newLayout(daemons []targets.Daemon, m *osdmap.Map, pgs []osdmap.PGID, leader string, r *rand.Rand) *scenario.Layout {
+func newLayout(daemons []deployment.Daemon, m *osdmap.Map, pgs []osdmap.PGID, leader string, r *rand.Rand) *scenario.Layout {
 	l := &scenario.Layout{Rand: r, Acting: func(pg string) []string {
 		id, err := osdmap.ParsePGID(pg)
 		if err != nil {

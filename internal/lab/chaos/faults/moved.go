@@ -11,7 +11,7 @@ import (
 	"zeph/internal/lab/chaos/targets"
 )
 
-// An OSD keeps its count of moved bytes in memory. The injector has the count read just before a fault ends the process
+// An OSD keeps its count of moved bytes in memory. The tracker has the count read just before a fault ends the process
 // or makes it unreachable, because the regular polls would miss the last bytes.
 
 // movedCounter is an optional extension of Observer.
@@ -31,38 +31,38 @@ func isUndoneByRestart(m record.Mark) bool {
 }
 
 // countMoved reads the counts of those daemons that are OSDs.
-func (in *injector) countMoved(ctx context.Context, daemons []string) {
-	if in.counter == nil {
+func (tr *tracker) countMoved(ctx context.Context, daemons []string) {
+	if tr.counter == nil {
 		return
 	}
 	_ = targets.InParallel(daemons, func(name string) error {
 		ctx := ctx
-		if in.maySilence(name) {
+		if tr.maySilence(name) {
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, silentCountTimeout)
 			defer cancel()
 		}
-		in.counter.CountMoved(ctx, name)
+		tr.counter.CountMoved(ctx, name)
 		return nil
 	})
 }
 
 // maySilence reports whether an active fault may keep a daemon from replying.
-func (in *injector) maySilence(name string) bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return slices.ContainsFunc(in.active[name], func(m record.Mark) bool { return m.Fault.Verb != "fill" && m.Fault.Verb != "wall" })
+func (tr *tracker) maySilence(name string) bool {
+	tr.mu.Lock()
+	defer tr.mu.Unlock()
+	return slices.ContainsFunc(tr.active[name], func(m record.Mark) bool { return m.Fault.Verb != "fill" && m.Fault.Verb != "wall" })
 }
 
 // keepCounting reads the daemons' counts in quick succession until stop is called. A container engine or a graceful
 // shutdown can take seconds to end a process, which keeps copying data in the meantime.
-func (in *injector) keepCounting(ctx context.Context, daemons []string) (stop func()) {
+func (tr *tracker) keepCounting(ctx context.Context, daemons []string) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	for _, name := range daemons {
 		wg.Go(func() {
 			for lab.Sleep(ctx, countInterval) == nil {
-				in.countMoved(ctx, []string{name})
+				tr.countMoved(ctx, []string{name})
 			}
 		})
 	}

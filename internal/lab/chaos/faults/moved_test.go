@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
@@ -19,8 +20,8 @@ import (
 	"zeph/zephtest"
 )
 
-// testBreaker returns a Breaker with a journal, and with a watcher that does not poll by itself.
-func testBreaker(t *testing.T, c Config) *Breaker {
+// testPhase returns a Phase with a journal, and with a watcher that does not poll by itself.
+func testPhase(t *testing.T, c Config) *Phase {
 	file, err := record.CreateLines(filepath.Join(t.TempDir(), record.FaultsFile))
 	must(t, err)
 	t.Cleanup(func() { file.Close() })
@@ -36,8 +37,8 @@ type hooked struct {
 	do, undo func()
 }
 
-func (h hooked) Do(context.Context, targets.Fault) error   { h.do(); return nil }
-func (h hooked) Undo(context.Context, targets.Fault) error { h.undo(); return nil }
+func (h hooked) Inject(context.Context, fault.Fault) error { h.do(); return nil }
+func (h hooked) Undo(context.Context, fault.Fault) error   { h.undo(); return nil }
 func (h hooked) Mend(context.Context) error                { h.undo(); return nil }
 
 // An OSD's moved bytes count even if its process ends before the next regular poll.
@@ -56,11 +57,11 @@ func TestLastMovedBytesCount(t *testing.T) {
 				_, err := pool.WriteAt(ctx, fmt.Sprint(i), 0, make([]byte, size))
 				must(t, err)
 			}
-			b := testBreaker(t, Config{Scenario: &scenario.Scenario{}, Target: target, Operator: conn})
+			b := testPhase(t, Config{Scenario: &scenario.Scenario{}, Target: target, Operator: conn})
 			w := b.watch.(*watch.Watcher)
 			counted := func() uint64 { n, _ := w.Moved(nil, nil, nil); return n }
 			osds := []string{"osd.0", "osd.1", "osd.2", "osd.3"}
-			b.injector.countMoved(ctx, osds) // the first reply is the baseline
+			b.tracker.countMoved(ctx, osds) // the first reply is the baseline
 
 			var want uint64
 			move := sync.OnceFunc(func() {
@@ -79,7 +80,7 @@ func TestLastMovedBytesCount(t *testing.T) {
 			arrived.Add(len(osds))
 			killAll := func() { arrived.Done(); arrived.Wait(); kill() }
 			inject := func(verb string) undoFunc {
-				return b.injector.inject(ctx, faultsOf(&scenario.Step{Do: verb}, osds))
+				return b.tracker.inject(ctx, (&fault.Fault{Verb: verb, Side: osds}).Split(nil))
 			}
 			switch end {
 			case "kill":
@@ -102,7 +103,7 @@ func TestLastMovedBytesCount(t *testing.T) {
 				inject("fill")
 				move()
 				target.undo = kill
-				must(t, b.injector.undoAll(ctx))
+				must(t, b.tracker.undoAll(ctx))
 			}
 			if got := counted(); got < want || got > objects*size {
 				t.Errorf("%d bytes were counted, want %d to %d", got, want, objects*size)

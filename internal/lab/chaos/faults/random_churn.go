@@ -8,31 +8,32 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
 
-// strikeChurn moves two to six OSDs to other hosts, or changes their CRUSH weights, in quick succession, so that data
+// injectChurn moves two to six OSDs to other hosts, or changes their CRUSH weights, in quick succession, so that data
 // is remapped again while it is still being copied. With a probability of one in three, it instead adds an OSD and then
 // removes it.
-func (st *striker) strikeChurn(ctx context.Context, r *rand.Rand) {
-	if r.IntN(3) == 0 && st.target.Can("leave") == nil {
-		st.strikeJoinAndLeave(ctx, r)
+func (rf *randomFaults) injectChurn(ctx context.Context, r *rand.Rand) {
+	if r.IntN(3) == 0 && rf.target.Can("leave") == nil {
+		rf.injectJoinAndLeave(ctx, r)
 		return
 	}
 	for range 2 + r.IntN(5) {
-		id := r.IntN(st.scenario.OSDs)
+		id := r.IntN(rf.scenario.OSDs)
 		name := fmt.Sprint("osd.", id)
 		command, args := "crush weight", client.Args{"name": name, "weight": fmt.Sprint("0.", 1+r.IntN(9))}
 		if r.IntN(5) < 2 {
-			command, args = "crush move", client.Args{"name": name, "location": fmt.Sprint("host=h", r.IntN(st.scenario.Hosts))}
+			command, args = "crush move", client.Args{"name": name, "location": fmt.Sprint("host=h", r.IntN(rf.scenario.Hosts))}
 		}
-		st.operator.restoreOnce("crush "+name, st.crushRestorer(id))
-		st.journal.Log("%s %s %s", command, name, args["weight"]+args["location"])
-		if err := st.operator.command(ctx, command, args); err != nil && ctx.Err() == nil {
-			st.journal.Log("%v", err) // only log it: the command may fail because the monitors have no leader
+		rf.operator.restoreOnce("crush "+name, rf.crushRestorer(id))
+		rf.journal.Log("%s %s %s", command, name, args["weight"]+args["location"])
+		if err := rf.operator.command(ctx, command, args); err != nil && ctx.Err() == nil {
+			rf.journal.Log("%v", err) // only log it: the command may fail because the monitors have no leader
 		}
 		if lab.Sleep(ctx, randomDuration(r, 100, 400)) != nil {
 			return
@@ -41,9 +42,9 @@ func (st *striker) strikeChurn(ctx context.Context, r *rand.Rand) {
 }
 
 // crushRestorer returns a function that restores an OSD's current CRUSH weight and its original location.
-func (st *striker) crushRestorer(id int) undoFunc {
+func (rf *randomFaults) crushRestorer(id int) undoFunc {
 	name, weight := fmt.Sprint("osd.", id), ""
-	if m := st.watch.NewestMap(); m != nil {
+	if m := rf.watch.NewestMap(); m != nil {
 		for i := range m.Crush().Buckets {
 			for _, it := range m.Crush().Buckets[i].Items {
 				if int(it.ID) == id && !m.Crush().Buckets[i].IsShadow() {
@@ -53,57 +54,57 @@ func (st *striker) crushRestorer(id int) undoFunc {
 		}
 	}
 	return func(ctx context.Context) error {
-		if err := st.operator.command(ctx, "crush move", client.Args{"name": name, "location": targets.LocationOf(st.scenario, id)}); err != nil || weight == "" {
+		if err := rf.operator.command(ctx, "crush move", client.Args{"name": name, "location": targets.LocationOf(rf.scenario, id)}); err != nil || weight == "" {
 			return err
 		}
-		return st.operator.command(ctx, "crush weight", client.Args{"name": name, "weight": weight})
+		return rf.operator.command(ctx, "crush weight", client.Args{"name": name, "weight": weight})
 	}
 }
 
-// strikeJoinAndLeave adds an OSD, drains it after it has received some data, and purges it when no PG needs it any
+// injectJoinAndLeave adds an OSD, drains it after it has received some data, and purges it when no PG needs it any
 // more. If the fault phase ends first, the OSD remains in the cluster.
-func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
+func (rf *randomFaults) injectJoinAndLeave(ctx context.Context, r *rand.Rand) {
 	duration := randomDuration(r, 500, 4000)
-	name, err := st.target.Add(ctx, "")
+	name, err := rf.target.Add(ctx, "")
 	if err != nil || lab.Sleep(ctx, duration) != nil {
 		if ctx.Err() == nil {
-			st.journal.Log("add an OSD: %v", err)
+			rf.journal.Log("add an OSD: %v", err)
 		}
 		return
 	}
 	id := client.Args{"id": strings.TrimPrefix(name, "osd.")}
-	st.operator.restoreLater(func(ctx context.Context) error {
-		if !slices.Contains(st.injector.daemonNames(), name) { // the OSD has been purged
+	rf.operator.restoreLater(func(ctx context.Context) error {
+		if !slices.Contains(rf.tracker.daemonNames(), name) { // the OSD has been purged
 			return nil
 		}
-		return st.operator.command(ctx, "crush weight", client.Args{"name": name, "weight": "1"})
+		return rf.operator.command(ctx, "crush weight", client.Args{"name": name, "weight": "1"})
 	})
-	st.journal.Log("%s has joined, and is being drained", name)
-	if err := st.operator.command(ctx, "osd drain", id); err != nil {
-		st.journal.Log("%v", err)
+	rf.journal.Log("%s has joined, and is being drained", name)
+	if err := rf.operator.command(ctx, "osd drain", id); err != nil {
+		rf.journal.Log("%v", err)
 		return
 	}
 	for safe := false; !safe; {
-		answer, err := targets.Query[status.SafeToDestroy](ctx, st.operator.client, "osd safe-to-destroy", id)
+		answer, err := targets.Query[status.SafeToDestroy](ctx, rf.operator.client, "osd safe-to-destroy", id)
 		safe = err == nil && answer.Safe
 		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
 			return
 		}
 	}
-	include, ok := st.injector.excludeIfHealthy(name)
+	include, ok := rf.tracker.excludeIfHealthy(name)
 	if !ok {
 		return // the OSD has another active fault, and undoing that fault will restart the OSD
 	}
 	defer include()
-	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: name}})
-	if err := st.operator.purge(ctx, name); err != nil {
+	undo := rf.tracker.inject(ctx, []fault.Fault{{Verb: "kill", Side: []string{name}}})
+	if err := rf.operator.purge(ctx, name); err != nil {
 		if ctx.Err() == nil { // if ctx is done, the final cleanup (Target.Mend) restarts the OSD instead
-			st.journal.Log("%v", err)
+			rf.journal.Log("%v", err)
 			_ = undo(ctx)
 		}
 		return
 	}
 	// The OSD has already been purged from the cluster, so this only removes it from the target.
-	_ = st.target.Do(ctx, targets.Fault{Verb: "leave", Daemon: name})
-	st.journal.Log("%s is purged", name)
+	_ = rf.target.Inject(ctx, fault.Fault{Verb: "leave", Side: []string{name}})
+	rf.journal.Log("%s is purged", name)
 }

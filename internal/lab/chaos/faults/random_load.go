@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"math/rand/v2"
 
-	"zeph/internal/lab"
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/pkg/client"
 )
 
-// crowdFactor is the number of extra clients that strikeLoad adds per workload client.
+// crowdFactor is the number of extra clients that injectLoad adds per workload client.
 const crowdFactor = 10
 
-// The extra clients that strikeLoad adds use one hot object, which they all share, and several large objects.
+// The extra clients that injectLoad adds use one hot object, which they all share, and several large objects.
 // Operations on these objects are not recorded in the history.
 const (
 	hotObject   = "crowd.hot"
@@ -24,38 +24,38 @@ const (
 
 func hugeObject(i int) string { return fmt.Sprint("crowd.huge.", i%hugeObjects) }
 
-// strikeLoad temporarily adds ten extra clients for each regular one. They run unthrottled: most operate on a single
+// injectLoad temporarily adds ten extra clients for each regular one. They run unthrottled: most operate on a single
 // small object, and some write large objects.
-func (st *striker) strikeLoad(ctx context.Context, r *rand.Rand) {
+func (rf *randomFaults) injectLoad(ctx context.Context, r *rand.Rand) {
 	duration := randomDuration(r, 1000, 4000)
 	seed := r.Uint64()
-	if !st.crowding.TryLock() {
+	if !rf.crowding.TryLock() {
 		return
 	}
-	defer st.crowding.Unlock()
-	st.operator.restoreLater(st.removeCrowdObjects)
-	others := make([]int, crowdFactor*len(st.clients.Clients()))
+	defer rf.crowding.Unlock()
+	rf.operator.restoreLater(rf.removeCrowdObjects)
+	others := make([]int, crowdFactor*len(rf.clients.Clients()))
 	for i := range others {
 		others[i] = i
 	}
-	st.journal.Log("%d more clients for %v", len(others), duration)
+	rf.journal.Log("%d more clients for %v", len(others), duration)
 	limited, cancel := context.WithTimeout(ctx, duration)
 	defer cancel()
-	_ = targets.InParallel(others, func(i int) error { return st.runCrowdClient(limited, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
+	_ = targets.InParallel(others, func(i int) error { return rf.runCrowdClient(limited, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	if ctx.Err() == nil {
-		_ = st.removeCrowdObjects(ctx) // on failure, restoreAll retries
-		st.checkMemory()
+		_ = rf.removeCrowdObjects(ctx) // on failure, restoreAll retries
+		rf.checkMemory()
 	}
 }
 
 // runCrowdClient runs one of the extra clients until ctx is done.
-func (st *striker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error {
-	c, err := st.target.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("crowd", i), KeepOldMap: i%2 == 0})
+func (rf *randomFaults) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error {
+	c, err := rf.target.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("crowd", i), KeepOldMap: i%2 == 0})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	pool, err := c.Pool(ctx, st.scenario.AllPools()[0].Name)
+	pool, err := c.Pool(ctx, rf.scenario.AllPools()[0].Name)
 	for err == nil && ctx.Err() == nil {
 		switch {
 		case i%16 == 0:
@@ -73,10 +73,10 @@ func (st *striker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) erro
 }
 
 // removeCrowdObjects removes the objects that the extra clients wrote.
-func (st *striker) removeCrowdObjects(ctx context.Context) error {
+func (rf *randomFaults) removeCrowdObjects(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
-	pool, err := st.operator.client.Pool(ctx, st.scenario.AllPools()[0].Name)
+	pool, err := rf.operator.client.Pool(ctx, rf.scenario.AllPools()[0].Name)
 	if err != nil {
 		return err
 	}
@@ -97,39 +97,39 @@ const maxMemory = 512 << 20
 
 // checkMemory logs the daemon with the highest peak memory use, if the target can measure it, and fails the run if that
 // peak exceeds maxMemory.
-func (st *striker) checkMemory() {
-	t, ok := st.target.(targets.Meter)
+func (rf *randomFaults) checkMemory() {
+	t, ok := rf.target.(targets.Meter)
 	if !ok {
 		return
 	}
 	name, most := t.Memory()
-	st.journal.Log("peak memory use so far: %s, %s", name, mib(most))
+	rf.journal.Log("peak memory use so far: %s, %s", name, mib(most))
 	if most > maxMemory {
-		st.journal.Fail("%s has used %s of memory: expected at most %s", name, mib(most), mib(maxMemory))
+		rf.journal.Fail("%s has used %s of memory: expected at most %s", name, mib(most), mib(maxMemory))
 	}
 }
 
-// strikeChoke severely throttles an OSD's traffic to one group of receivers: another OSD, all OSDs, the monitors or the
+// injectChoke severely throttles an OSD's traffic to one group of receivers: another OSD, all OSDs, the monitors or the
 // clients. The send queues for that group fill up, which must not affect traffic to anyone else.
-func (st *striker) strikeChoke(ctx context.Context, r *rand.Rand) {
-	names := st.injector.pickHealthy(r, 2, true)
-	f := targets.Fault{Verb: "choke", Way: "out", Rate: 20_000 << r.IntN(5)} // up to 2.5 Mbit/s
+func (rf *randomFaults) injectChoke(ctx context.Context, r *rand.Rand) {
+	names := rf.tracker.pickHealthy(r, 2, true)
+	f := fault.Fault{Verb: "choke", Way: "out", Rate: 20_000 << r.IntN(5)} // up to 2.5 Mbit/s
 	duration := randomDuration(r, 500, 5000)
 	switch side := r.IntN(4); {
 	case len(names) < 2:
 		return
 	case side == 0:
-		f.From = []string{lab.Clients}
+		f.From = []string{fault.Clients}
 	case side == 1:
-		f.From = st.injector.otherDaemons(names[0], "osd.")
+		f.From = rf.tracker.otherDaemons(names[0], "osd.")
 	case side == 2:
-		f.From = st.injector.otherDaemons(names[0], "mon.")
+		f.From = rf.tracker.otherDaemons(names[0], "mon.")
 	default:
 		f.From = names[1:]
 	}
-	st.injector.injectFor(ctx, f, names[:1], duration)
+	rf.tracker.injectFor(ctx, f, names[:1], duration)
 	if ctx.Err() == nil {
-		st.checkMemory()
+		rf.checkMemory()
 	}
 }
 

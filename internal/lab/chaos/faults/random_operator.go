@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/lab/chaos/watch"
@@ -19,8 +20,8 @@ import (
 
 // The random faults in this file are operator commands, including ones that a careful operator would avoid.
 
-// strikeOut takes an OSD out, lowers its weight or primary affinity, or has it marked down while it is running.
-func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
+// injectOut takes an OSD out, lowers its weight or primary affinity, or has it marked down while it is running.
+func (rf *randomFaults) injectOut(ctx context.Context, r *rand.Rand) {
 	change := []struct{ do, undo string }{
 		{"osd down", ""},
 		{"osd reweight", "osd reweight"},
@@ -28,7 +29,7 @@ func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
 		{"osd out", "osd in"},
 		{"osd out", "osd in"},
 	}[r.IntN(5)]
-	names, weight, duration := st.injector.pickHealthy(r, 1, true), fmt.Sprint("0.", r.IntN(10)), randomDuration(r, 500, 6000)
+	names, weight, duration := rf.tracker.pickHealthy(r, 1, true), fmt.Sprint("0.", r.IntN(10)), randomDuration(r, 500, 6000)
 	if len(names) == 0 {
 		return
 	}
@@ -40,96 +41,96 @@ func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
 		what += " to " + weight
 	}
 	if change.undo == "" {
-		st.journal.Log("%s", what)
-		_ = st.operator.command(ctx, change.do, args)
+		rf.journal.Log("%s", what)
+		_ = rf.operator.command(ctx, change.do, args)
 		return
 	}
-	undo := func(ctx context.Context) error { return st.operator.command(ctx, change.undo, before) }
-	st.operator.restoreLater(undo)
-	st.journal.Log("%s for %v", what, duration)
-	if st.operator.command(ctx, change.do, args) == nil && lab.Sleep(ctx, duration) == nil {
+	undo := func(ctx context.Context) error { return rf.operator.command(ctx, change.undo, before) }
+	rf.operator.restoreLater(undo)
+	rf.journal.Log("%s for %v", what, duration)
+	if rf.operator.command(ctx, change.do, args) == nil && lab.Sleep(ctx, duration) == nil {
 		_ = undo(ctx) // on failure, restoreAll retries
 	}
 }
 
-// strikePool changes a pool's size, min_size, lease duration or CRUSH rule while clients are using the pool. It never
+// injectPool changes a pool's size, min_size, lease duration or CRUSH rule while clients are using the pool. It never
 // sets the size below the scenario's min_size.
-func (st *striker) strikePool(ctx context.Context, r *rand.Rand) {
-	pools := st.scenario.AllPools()
+func (rf *randomFaults) injectPool(ctx context.Context, r *rand.Rand) {
+	pools := rf.scenario.AllPools()
 	p := pools[r.IntN(len(pools))]
 	size := p.MinSize + r.IntN(p.Size-p.MinSize+1)
 	if p.K > 0 {
 		size = p.Size // an erasure pool's size is fixed
 	}
 	least := p.MinSize + r.IntN(size-p.MinSize+1)
-	lease := []time.Duration{st.scenario.Lease / 4, st.scenario.Lease / 2, st.scenario.Lease, 2 * st.scenario.Lease}[r.IntN(4)]
+	lease := []time.Duration{rf.scenario.Lease / 4, rf.scenario.Lease / 2, rf.scenario.Lease, 2 * rf.scenario.Lease}[r.IntN(4)]
 	rule := "spread-" + p.Domain
 	if p.K > 0 {
 		rule = p.Name
 	}
-	st.operator.restoreLater(func(ctx context.Context) error {
-		return errors.Join(st.operator.send(ctx, scenario.SetPool(p.Name, p.Size, p.MinSize, st.scenario.Lease)),
-			st.operator.command(ctx, "pool set", client.Args{"name": p.Name, "rule": rule, "yes": "true"}))
+	rf.operator.restoreLater(func(ctx context.Context) error {
+		return errors.Join(rf.operator.send(ctx, scenario.SetPool(p.Name, p.Size, p.MinSize, rf.scenario.Lease)),
+			rf.operator.command(ctx, "pool set", client.Args{"name": p.Name, "rule": rule, "yes": "true"}))
 	})
 	if r.IntN(3) == 0 && p.K == 0 {
-		st.changeRule(ctx, p.Name)
+		rf.changeRule(ctx, p.Name)
 		return
 	}
-	st.journal.Log("set pool %s to size %d, min_size %d, read_lease_interval %v", p.Name, size, least, lease)
-	if err := st.operator.send(ctx, scenario.SetPool(p.Name, size, least, lease)); err != nil && ctx.Err() == nil {
-		st.journal.Log("%v", err)
+	rf.journal.Log("set pool %s to size %d, min_size %d, read_lease_interval %v", p.Name, size, least, lease)
+	if err := rf.operator.send(ctx, scenario.SetPool(p.Name, size, least, lease)); err != nil && ctx.Err() == nil {
+		rf.journal.Log("%v", err)
 	}
 }
 
 // changeRule switches a pool's failure domain from hosts or racks to OSDs, which moves nearly all of its data.
-func (st *striker) changeRule(ctx context.Context, pool string) {
+func (rf *randomFaults) changeRule(ctx context.Context, pool string) {
 	const rule = "spread-osd"
-	st.journal.Log("set pool %s to rule %s", pool, rule)
-	err := st.operator.command(ctx, "crush rule create-replicated", client.Args{"name": rule, "root": "default", "type": "osd"})
+	rf.journal.Log("set pool %s to rule %s", pool, rule)
+	err := rf.operator.command(ctx, "crush rule create-replicated", client.Args{"name": rule, "root": "default", "type": "osd"})
 	if err == nil || errors.Is(err, client.ErrExists) {
-		err = st.operator.command(ctx, "pool set", client.Args{"name": pool, "rule": rule, "yes": "true"})
+		err = rf.operator.command(ctx, "pool set", client.Args{"name": pool, "rule": rule, "yes": "true"})
 	}
 	if err != nil && ctx.Err() == nil {
-		st.journal.Log("%v", err)
+		rf.journal.Log("%v", err)
 	}
 }
 
-// strikeRecreate deletes a pool that holds an object and recreates it under the same name. The new pool must not
+// injectRecreate deletes a pool that holds an object and recreates it under the same name. The new pool must not
 // contain the object, and a client that still uses the old pool must not reach the new one.
-func (st *striker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
-	if !st.recreating.TryLock() {
+func (rf *randomFaults) injectRecreate(ctx context.Context, _ *rand.Rand) {
+	if !rf.recreating.TryLock() {
 		return
 	}
-	defer st.recreating.Unlock()
-	st.operator.restoreLater(func(ctx context.Context) error {
-		if err := st.operator.removePool(ctx, watch.IgnoredPool); !errors.Is(err, client.ErrNoPool) {
+	defer rf.recreating.Unlock()
+	rf.operator.restoreLater(func(ctx context.Context) error {
+		if err := rf.operator.removePool(ctx, watch.IgnoredPool); !errors.Is(err, client.ErrNoPool) {
 			return err
 		}
 		return nil
 	})
-	st.journal.Log("create, remove and create pool %s", watch.IgnoredPool)
-	old, err := st.createPool(ctx, watch.IgnoredPool)
+	rf.journal.Log("create, remove and create pool %s", watch.IgnoredPool)
+	old, err := rf.createPool(ctx, watch.IgnoredPool)
 	if err == nil {
 		err = withTimeout(ctx, func(ctx context.Context) error { _, err := old.Append(ctx, "object", []byte("old")); return err })
 	}
 	if err == nil {
-		err = st.operator.removePool(ctx, watch.IgnoredPool)
+		err = rf.operator.removePool(ctx, watch.IgnoredPool)
 	}
 	var second client.Pool
 	if err == nil {
-		second, err = st.createPool(ctx, watch.IgnoredPool)
+		second, err = rf.createPool(ctx, watch.IgnoredPool)
 	}
 	if err != nil { // not a failure: another fault may have broken the monitor quorum or taken OSDs down
-		st.journal.Log("%v", err)
+		rf.journal.Log("%v", err)
 		return
 	}
 	if withTimeout(ctx, func(ctx context.Context) error { _, _, err := second.Get(ctx, "object"); return err }) == nil {
-		st.journal.Fail("an object of the removed pool %d is in pool %d, which has the same name", old.ID(), second.ID())
+		rf.journal.Fail("an object of the removed pool %d is in pool %d, which has the same name", old.ID(), second.ID())
 	}
 	if withTimeout(ctx, func(ctx context.Context) error { _, err := old.Append(ctx, "object", []byte("late")); return err }) == nil {
-		st.journal.Fail("a write to pool %d was acknowledged after the pool had been removed", old.ID())
+		rf.journal.Fail("a write to pool %d was acknowledged after the pool had been removed", old.ID())
 	}
-	_ = st.operator.removePool(ctx, watch.IgnoredPool) // on failure, restoreAll retries
+	_ = rf.operator.removePool(ctx, watch.IgnoredPool) // on failure, restoreAll retries
 }
 
 // withTimeout calls a function with a context that expires after targets.OpTimeout.
@@ -139,81 +140,81 @@ func withTimeout(ctx context.Context, do func(context.Context) error) error {
 	return do(ctx)
 }
 
-func (st *striker) createPool(ctx context.Context, name string) (p client.Pool, err error) {
-	like := st.scenario.AllPools()[0]
+func (rf *randomFaults) createPool(ctx context.Context, name string) (p client.Pool, err error) {
+	like := rf.scenario.AllPools()[0]
 	args := client.Args{"name": name, "size": fmt.Sprint(like.Size), "min_size": fmt.Sprint(like.MinSize), "pg_num": "2"}
 	if like.K > 0 {
 		args["profile"], args["yes"] = like.Name, "true"
 	}
-	err = st.operator.command(ctx, "pool create", args)
+	err = rf.operator.command(ctx, "pool create", args)
 	if err != nil {
 		return p, err
 	}
-	err = withTimeout(ctx, func(ctx context.Context) error { p, err = st.operator.client.Pool(ctx, name); return err })
+	err = withTimeout(ctx, func(ctx context.Context) error { p, err = rf.operator.client.Pool(ctx, name); return err })
 	return p, err
 }
 
-// strikePurge tries to destroy or purge an OSD that PGs still need, both while the OSD is running and while it is down.
+// injectPurge tries to destroy or purge an OSD that PGs still need, both while the OSD is running and while it is down.
 // The monitors must reject both attempts.
-func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
+func (rf *randomFaults) injectPurge(ctx context.Context, r *rand.Rand) {
 	command := []string{"osd destroy", "osd purge"}[r.IntN(2)]
-	names, release := st.injector.reserve(st.injector.pickHealthy(r, 1, true)...)
+	names, release := rf.tracker.reserve(rf.tracker.pickHealthy(r, 1, true)...)
 	defer release()
 	duration := randomDuration(r, 500, 3000)
-	if len(names) == 0 || !st.isNeeded(names[0]) {
+	if len(names) == 0 || !rf.isNeeded(names[0]) {
 		return
 	}
 	id := names[0][len("osd."):]
 	ask := func() {
-		switch err := st.operator.command(ctx, command, client.Args{"id": id, "yes": "true"}); {
+		switch err := rf.operator.command(ctx, command, client.Args{"id": id, "yes": "true"}); {
 		case err == nil:
-			st.journal.Fail("%s %s succeeded, but PGs need that OSD", command, id)
+			rf.journal.Fail("%s %s succeeded, but PGs need that OSD", command, id)
 		case errors.Is(err, client.ErrDenied):
-			st.journal.Log("rejected, as expected: %v", err)
+			rf.journal.Log("rejected, as expected: %v", err)
 		}
 	}
 	ask()
-	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: names[0]}})
+	undo := rf.tracker.inject(ctx, []fault.Fault{{Verb: "kill", Side: []string{names[0]}}})
 	if lab.Sleep(ctx, duration) != nil {
 		return
 	}
-	if st.isIn(names[0]) { // no other fault has marked the OSD out
+	if rf.isIn(names[0]) { // no other fault has marked the OSD out
 		ask()
 	}
 	if err := undo(ctx); err != nil && ctx.Err() == nil {
-		st.journal.Fail("undo kill %s: %v", names[0], err)
+		rf.journal.Fail("undo kill %s: %v", names[0], err)
 	}
 }
 
 // isNeeded reports whether some PG has a replica on the OSD and would still map to the OSD while it is down. The OSD
 // must therefore be marked in. It must also be among the first min_size OSDs of the PG's acting set, so that reducing
 // the pool's size cannot drop it from the set.
-func (st *striker) isNeeded(name string) bool {
-	m := st.watch.NewestMap()
-	if m == nil || !st.isIn(name) {
+func (rf *randomFaults) isNeeded(name string) bool {
+	m := rf.watch.NewestMap()
+	if m == nil || !rf.isIn(name) {
 		return false
 	}
-	return slices.ContainsFunc(st.watch.PGs(), func(pg osdmap.PGID) bool {
+	return slices.ContainsFunc(rf.watch.PGs(), func(pg osdmap.PGID) bool {
 		at := slices.IndexFunc(targets.Acting(m, pg), func(id osdmap.OSDID) bool { return id.String() == name })
 		// Only the initial pools count. Pools created by steps have higher ids, and no client uses them.
-		pools := st.scenario.AllPools()
+		pools := rf.scenario.AllPools()
 		return at >= 0 && int(pg.Pool) <= len(pools) && at < pools[pg.Pool-1].MinSize
 	})
 }
 
-func (st *striker) isIn(name string) bool {
-	return slices.ContainsFunc(st.watch.LastSample().In, func(id int) bool { return fmt.Sprint("osd.", id) == name })
+func (rf *randomFaults) isIn(name string) bool {
+	return slices.ContainsFunc(rf.watch.LastSample().In, func(id int) bool { return fmt.Sprint("osd.", id) == name })
 }
 
-// strikeReplace replaces an OSD's disk with an empty one and declares the old data lost, as an operator would. It
+// injectReplace replaces an OSD's disk with an empty one and declares the old data lost, as an operator would. It
 // destroys one replica at a time, and only while all other replicas are complete. It also requires a min_size of at
 // least 2, because otherwise the destroyed replica may be the only one that holds an acknowledged write.
-func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
-	m := st.watch.NewestMap()
-	if m == nil || !st.replacing.TryLock() {
+func (rf *randomFaults) injectReplace(ctx context.Context, r *rand.Rand) {
+	m := rf.watch.NewestMap()
+	if m == nil || !rf.replacing.TryLock() {
 		return
 	}
-	defer st.replacing.Unlock()
+	defer rf.replacing.Unlock()
 	// check the current map rather than the scenario, because a step may have changed min_size
 	for pool := range m.Pools() {
 		if pool.MinSize <= pool.ReadsNeed() {
@@ -221,28 +222,28 @@ func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 		}
 	}
 	duration := randomDuration(r, 0, 2000)
-	s, err := st.watch.NextSample(ctx)
-	names, release := st.injector.reserve(st.injector.pickHealthy(r, 1, true)...)
+	s, err := rf.watch.NextSample(ctx)
+	names, release := rf.tracker.reserve(rf.tracker.pickHealthy(r, 1, true)...)
 	defer release()
-	if err != nil || !st.isHealthy(&s, "") || len(names) == 0 {
+	if err != nil || !rf.isHealthy(&s, "") || len(names) == 0 {
 		return
 	}
-	st.journal.Log("replace the disk of %s", names[0])
-	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: names[0]}})
+	rf.journal.Log("replace the disk of %s", names[0])
+	undo := rf.tracker.inject(ctx, []fault.Fault{{Verb: "kill", Side: []string{names[0]}}})
 	id := client.Args{"id": names[0][len("osd."):], "yes": "true"}
 	// Retry, because the monitors reject the command until the OSD is marked down.
-	for st.operator.command(ctx, "osd lost", id) != nil {
+	for rf.operator.command(ctx, "osd lost", id) != nil {
 		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
 			return // the cleanup at the end of the run restarts the OSD with its old disk
 		}
 	}
 	// Ignore cancellation, because an OSD with a half-replaced disk would not start.
-	emptied := st.injector.inject(context.WithoutCancel(ctx), []targets.Fault{{Verb: "replace", Daemon: names[0]}})
-	st.watch.DiskEmptied(names[0])
+	emptied := rf.tracker.inject(context.WithoutCancel(ctx), []fault.Fault{{Verb: "replace", Side: []string{names[0]}}})
+	rf.watch.DiskEmptied(names[0])
 	if lab.Sleep(ctx, duration) != nil {
 		return
 	}
 	if err := errors.Join(emptied(ctx), undo(ctx)); err != nil && ctx.Err() == nil {
-		st.journal.Fail("undo replace %s: %v", names[0], err)
+		rf.journal.Fail("undo replace %s: %v", names[0], err)
 	}
 }

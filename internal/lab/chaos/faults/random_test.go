@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/lab/chaos/workload"
@@ -26,12 +27,12 @@ type recordingTarget struct {
 
 func (s recordingTarget) Can(string) error { return nil }
 
-func (s recordingTarget) Do(context.Context, targets.Fault) error {
+func (s recordingTarget) Inject(context.Context, fault.Fault) error {
 	*s.done = append(*s.done, s.now())
 	return targets.Notice("it was done otherwise")
 }
 
-func (s recordingTarget) Undo(context.Context, targets.Fault) error { return nil }
+func (s recordingTarget) Undo(context.Context, fault.Fault) error { return nil }
 
 // flapping is a fake Observer that reports osd.0 going down and coming up periodically.
 type flapping struct {
@@ -44,9 +45,9 @@ func (f flapping) LastSample() record.Sample {
 	return record.Sample{Up: []int{1, 2, 0}[:3-f.now()/f.every%2]}
 }
 
-// inVirtualTime calls strike in virtual time, passing it a striker (the random fault injector) for three healthy OSDs.
-// It returns the times at which faults were injected, and the striker.
-func inVirtualTime(t *testing.T, strike func(context.Context, *striker)) (done []time.Duration, st *striker) {
+// inVirtualTime calls strike in virtual time, passing it a randomFaults (the random fault tracker) for three healthy OSDs.
+// It returns the times at which faults were injected, and the randomFaults.
+func inVirtualTime(t *testing.T, strike func(context.Context, *randomFaults)) (done []time.Duration, rf *randomFaults) {
 	t.Helper()
 	file, err := record.CreateLines(filepath.Join(t.TempDir(), record.FaultsFile))
 	if err != nil {
@@ -55,52 +56,52 @@ func inVirtualTime(t *testing.T, strike func(context.Context, *striker)) (done [
 	defer file.Close()
 	bubble.Test(t, func(t *testing.T) {
 		clients := workload.New(nil, &scenario.Scenario{}, 1, nil)
-		st = &striker{cluster: New(Config{
+		rf = &randomFaults{cluster: New(Config{
 			Target:  recordingTarget{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}, clients.Now, &done},
 			Clients: clients, Watch: flapping{now: clients.Now, every: time.Hour}, Journal: NewJournal(file, clients.Now, t.Logf),
 		}).cluster}
-		strike(t.Context(), st)
-		st.background.Wait()
+		strike(t.Context(), rf)
+		rf.background.Wait()
 	})
-	return done, st
+	return done, rf
 }
 
-// strikeDouble kills a second OSD shortly after the first. A Notice returned by the target is logged, and does not fail
+// injectDouble kills a second OSD shortly after the first. A Notice returned by the target is logged, and does not fail
 // the run.
 func TestStrikeDouble(t *testing.T) {
-	done, st := inVirtualTime(t, func(ctx context.Context, st *striker) { st.strikeDouble(ctx, rand.New(rand.NewPCG(1, 2))) })
+	done, rf := inVirtualTime(t, func(ctx context.Context, rf *randomFaults) { rf.injectDouble(ctx, rand.New(rand.NewPCG(1, 2))) })
 	if len(done) != 2 || done[0] != 0 || done[1] == 0 || done[1] > time.Second {
 		t.Errorf("struck at %v", done)
 	}
 	isNotice := func(m record.Mark) bool { return m.Text == "it was done otherwise" }
-	if len(st.journal.failures) > 0 || !slices.ContainsFunc(st.journal.marks, isNotice) {
-		t.Errorf("%q is wrong; %+v", st.journal.failures, st.journal.marks)
+	if len(rf.journal.failures) > 0 || !slices.ContainsFunc(rf.journal.marks, isNotice) {
+		t.Errorf("%q is wrong; %+v", rf.journal.failures, rf.journal.marks)
 	}
 }
 
 // While an OSD's link flaps, its up/down transitions in the osdmap are counted. Too many transitions fail the run.
 func TestFlappingLink(t *testing.T) {
 	for every, wrong := range map[time.Duration]bool{time.Hour: false, 100 * time.Millisecond: true} {
-		cuts, st := inVirtualTime(t, func(ctx context.Context, st *striker) {
-			st.watch = flapping{now: st.clients.Now, every: every}
-			st.strikeFlappingLink(ctx, rand.New(rand.NewPCG(1, 2)), targets.Fault{Verb: "cut"}, "osd.0")
+		cuts, rf := inVirtualTime(t, func(ctx context.Context, rf *randomFaults) {
+			rf.watch = flapping{now: rf.clients.Now, every: every}
+			rf.injectFlappingLink(ctx, rand.New(rand.NewPCG(1, 2)), fault.Fault{Verb: "cut"}, "osd.0")
 		})
-		last := st.journal.marks[len(st.journal.marks)-1].Text
-		if len(cuts) < 2 || (len(st.journal.failures) > 0) != wrong || !wrong && !strings.Contains(last, fmt.Sprint("cut ", len(cuts), " times")) {
-			t.Errorf("maps change every %v: %d cuts; %q is wrong; %s", every, len(cuts), st.journal.failures, last)
+		last := rf.journal.marks[len(rf.journal.marks)-1].Text
+		if len(cuts) < 2 || (len(rf.journal.failures) > 0) != wrong || !wrong && !strings.Contains(last, fmt.Sprint("cut ", len(cuts), " times")) {
+			t.Errorf("maps change every %v: %d cuts; %q is wrong; %s", every, len(cuts), rf.journal.failures, last)
 		}
 	}
 }
 
 // TestPlanAcceptsLabels checks that a fault kind's short name ("wall") and its label ("clock-jump") produce the same
-// plan, and that the plan uses the short name, which runStrikes needs.
+// plan, and that the plan uses the short name, which run needs.
 func TestPlanAcceptsLabels(t *testing.T) {
 	t.Parallel()
-	plan := func(kind string) []strike {
-		return planStrikes(&scenario.Scenario{Seconds: 10, Faults: []scenario.Fault{{Kind: kind, Every: time.Second}}}, 1)
+	plan := func(kind string) []occurrence {
+		return planFaults(&scenario.Scenario{Seconds: 10, Faults: []scenario.Fault{{Kind: kind, Every: time.Second}}}, 1)
 	}
 	short, long := plan("wall"), plan("clock-jump")
-	same := func(a, b strike) bool { return a.kind == "wall" && b.kind == "wall" && a.at == b.at }
+	same := func(a, b occurrence) bool { return a.kind == "wall" && b.kind == "wall" && a.at == b.at }
 	if len(short) == 0 || !slices.EqualFunc(short, long, same) {
 		t.Errorf("wall gives %v, clock-jump gives %v", short, long)
 	}

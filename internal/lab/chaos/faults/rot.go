@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"zeph/internal/core/erasure"
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/workload"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
@@ -22,22 +23,22 @@ import (
 
 // rot corrupts one block on each OSD that the step selects. It prefers the static objects, because clients keep reading
 // them. No object is corrupted twice, so that the other OSDs can always repair it.
-func (st *stepper) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	m, err := st.operator.client.Map(ctx, client.MapOptions{})
+func (sc *script) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	m, err := sc.operator.client.Map(ctx, client.MapOptions{})
 	if err != nil {
 		return nil, err
 	}
-	all := faultsOf(s, l.Select(s.Selectors()...))
+	all := daemonFaultsOf(s, l)
 	for i := range all {
 		f := &all[i]
-		if f.Text, f.Block = st.staticBlock(m, f.Daemon); f.Block != nil {
+		if f.Text, f.Data = sc.staticBlock(m, f.Daemon()); f.Data != nil {
 			continue
 		}
-		if f.Block, err = newBlock(ctx, st.operator.client, m, f.Daemon); err != nil {
+		if f.Data, err = newBlock(ctx, sc.operator.client, m, f.Daemon()); err != nil {
 			return nil, err
 		}
 	}
-	return st.injector.injectStep(ctx, all)
+	return sc.tracker.injectStep(ctx, all)
 }
 
 // staticBlock picks an intact static object that an OSD holds. It returns the object's value and one of its blocks on
@@ -45,26 +46,26 @@ func (st *stepper) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout
 //
 // A client's read repairs a block before any scrub sees it. The run's first block is therefore one that reads do not
 // touch, so that a scenario can rely on a scrub finding corruption.
-func (st *stepper) staticBlock(m *osdmap.Map, osd string) (value string, block []byte) {
+func (sc *script) staticBlock(m *osdmap.Map, osd string) (value string, block []byte) {
 	values := workload.StaticValues()
 	names := slices.Sorted(maps.Keys(values))
-	for _, i := range st.rand.Perm(len(names)) {
+	for _, i := range sc.rand.Perm(len(names)) {
 		name := names[i]
-		pool, ok := m.PoolNamed(st.clients.PoolOf(name))
-		if !ok || !isRedundant(&pool) || slices.Contains(st.rotten, name) {
+		pool, ok := m.PoolNamed(sc.clients.PoolOf(name))
+		if !ok || !isRedundant(&pool) || slices.Contains(sc.rotten, name) {
 			continue
 		}
 		blocks, servesReads := blocksOn(m, &pool, placement.Object{Name: name}, workload.ValueBody(values[name]), osd)
-		if blocks != nil && (!servesReads || len(st.rotten) > 0) {
-			st.rotten = append(st.rotten, name)
-			return values[name], blocks[st.rand.IntN(len(blocks))]
+		if blocks != nil && (!servesReads || len(sc.rotten) > 0) {
+			sc.rotten = append(sc.rotten, name)
+			return values[name], blocks[sc.rand.IntN(len(blocks))]
 		}
 	}
 	return "", nil
 }
 
 // rot corrupts one block on an OSD's disk. It writes a new object for this purpose, so that no user data is put at risk.
-func (h *Hands) rot(ctx context.Context, c *client.Client, osd string) error {
+func (in *Interactive) rot(ctx context.Context, c *client.Client, osd string) error {
 	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil {
 		return err
@@ -73,7 +74,7 @@ func (h *Hands) rot(ctx context.Context, c *client.Client, osd string) error {
 	if err != nil {
 		return err
 	}
-	return h.target.FlipBit(osd, block)
+	return in.deployment.Inject(ctx, fault.Fault{Verb: "rot", Data: block}.On(osd))
 }
 
 // rotNamespace is the namespace of the objects that newBlock creates.

@@ -67,8 +67,8 @@ func testRot(t *testing.T, layout string) {
 	}
 
 	// Three steps use up the static objects, and continue with new ones.
-	b := testBreaker(t, Config{Scenario: s, Target: target, Operator: c, Clients: workload.New(target, s, 1, nil)})
-	st := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(1, 1))}
+	b := testPhase(t, Config{Scenario: s, Target: target, Operator: c, Clients: workload.New(target, s, 1, nil)})
+	st := &script{cluster: b.cluster, rand: rand.New(rand.NewPCG(1, 1))}
 	for range 3 {
 		must(t, st.takeStep(ctx, &s.Steps[0], 0))
 	}
@@ -84,7 +84,7 @@ func testRot(t *testing.T, layout string) {
 	l, err := lab.Open(filepath.Join(dir, "cluster"))
 	must(t, err)
 	for i := range s.OSDs { // the web UI's button
-		_, err := NewHands(l).Take(ctx, &scenario.Step{Do: "rot", OSD: []string{fmt.Sprint(i)}}, c, "")
+		_, err := InLab(l).Take(ctx, &scenario.Step{Do: "rot", OSD: []string{fmt.Sprint(i)}}, c, "")
 		must(t, err)
 	}
 
@@ -108,7 +108,7 @@ func testRot(t *testing.T, layout string) {
 }
 
 // scrubAll runs a scrub command on every PG, and returns how many corrupt objects it leaves on each OSD.
-func scrubAll(ctx context.Context, t *testing.T, b *Breaker, command string) map[osdmap.OSDID]int {
+func scrubAll(ctx context.Context, t *testing.T, b *Phase, command string) map[osdmap.OSDID]int {
 	corrupt := map[osdmap.OSDID]int{}
 	for _, id := range b.watch.PGs() {
 		result := func() (found status.Inconsistent) {

@@ -43,9 +43,9 @@ func TestStepsWithoutEffect(t *testing.T) {
 		must(t, err)
 		bubble.Test(t, func(t *testing.T) {
 			target := guardedCluster{&sluggish{fakeDaemons: fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1"}}}}
-			b := testBreaker(t, Config{Scenario: s, Target: target, Clients: workload.New(target, s, 1, nil)})
-			b.injector.counter = nil // there is no cluster to ask
-			b.Strike(t.Context())()
+			b := testPhase(t, Config{Scenario: s, Target: target, Clients: workload.New(target, s, 1, nil)})
+			b.tracker.counter = nil // there is no cluster to ask
+			b.Run(t.Context())()
 			failure, actions := strings.Join(b.journal.Failures(), "\n"), strings.Join(target.actions, ", ")
 			if (failure == "") != (test.failure == "") || !strings.Contains(failure, test.failure) || actions != test.actions {
 				t.Errorf("%s: it did %q, and failed with %q", test.steps, actions, failure)

@@ -3,73 +3,62 @@ package faults
 import (
 	"slices"
 
-	"zeph/internal/lab"
-	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/fault"
 	"zeph/internal/sim/scenario"
 )
 
-// These functions turn a step into the faults that a target injects.
+// These functions turn a step into the faults that a deployment injects.
 
-// faultsOf returns a step's faults, one for each daemon.
-func faultsOf(s *scenario.Step, daemons []string) []targets.Fault {
-	var all []targets.Fault
-	for _, name := range daemons {
-		f := targets.Fault{Verb: s.Do, Daemon: name, By: s.By, Power: s.Power, To: s.Share(), Loss: s.LostShare()}
-		all = append(all, f)
+// selectedBy returns the daemons that selectors select, and fault.Clients if they select the clients.
+func selectedBy(selectors scenario.Selectors, l *scenario.Layout) []string {
+	names := fault.SortedSet(l.Select(selectors...))
+	if selectors.Has(scenario.Clients) {
+		names = append(names, fault.Clients)
+	}
+	return names
+}
+
+func daemonsIn(l *scenario.Layout) []string {
+	return selectedBy(scenario.Selectors{{Kind: scenario.AllMons}, {Kind: scenario.AllOSDs}}, l)
+}
+
+// faultOf returns a step's fault. Its side may include fault.Clients.
+func faultOf(s *scenario.Step, l *scenario.Layout) (fault.Fault, error) {
+	f := fault.Fault{
+		Verb: s.Do, Side: selectedBy(s.Selectors(), l), Delay: s.By, Power: s.Power, Share: int(s.Share() + s.LostShare()),
+	}
+	if !f.IsNetwork() {
+		return f, nil
+	}
+	if s.Way != "both" {
+		f.Way = s.Way
+	}
+	from := selectedBy(s.From, l)
+	if s.IsFromOthers() {
+		from = append(from, fault.Others)
+	}
+	err := f.SetFrom(from)
+	return f, err
+}
+
+// daemonFaultsOf returns the faults of a step that acts on processes or disks, one for each daemon.
+func daemonFaultsOf(s *scenario.Step, l *scenario.Layout) []fault.Fault {
+	f, _ := faultOf(s, l) // only a network fault can be invalid
+	f.Side = fault.Without(f.Side, fault.Clients)
+	return f.Split(nil)
+}
+
+// linkFaultsOf returns a network fault as one for each daemon. Faults can be injected only into daemons, so if the side
+// includes the clients, each daemon on the other side gets the equivalent fault, with the direction reversed.
+func linkFaultsOf(f fault.Fault, l *scenario.Layout) []fault.Fault {
+	ofDaemons := f
+	ofDaemons.Side = fault.Without(f.Side, fault.Clients)
+	all := ofDaemons.Split(daemonsIn(l))
+	if slices.Contains(f.Side, fault.Clients) {
+		reversed := f
+		reversed.Side, reversed.From = fault.Without(f.OtherSide(daemonsIn(l)), fault.Clients), []string{fault.Clients}
+		reversed.Way = map[string]string{fault.In: fault.Out, fault.Out: fault.In}[f.Way]
+		all = append(all, reversed.Split(nil)...)
 	}
 	return all
-}
-
-// linkFaultsOf returns the network faults that a step applies to the given daemons, and to the clients if the step
-// selects them.
-func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]targets.Fault, error) {
-	var all []targets.Fault
-	for _, f := range faultsOf(s, daemons) {
-		if s.Way != "both" {
-			f.Way = s.Way
-		}
-		if f.From = otherSide(s, l, daemons, f.Daemon); f.From != nil && len(f.From) == 0 {
-			continue // the daemon is on both sides of the partition, and stays connected
-		}
-		all = append(all, f)
-	}
-	// Faults can be injected only into daemons. If the step selects the clients, inject the equivalent fault into each
-	// daemon on the other side of the partition, with the direction reversed.
-	if s.Selectors().Has(scenario.Clients) {
-		way := map[string]string{"in": "out", "out": "in"}[s.Way]
-		for _, f := range faultsOf(s, sortedSet(l.OtherSide(s, nil))) {
-			f.From, f.Way = []string{lab.Clients}, way
-			all = append(all, f)
-		}
-	}
-	if len(all) == 0 {
-		return nil, noEffect("no daemon is on the other side: %v", s.From)
-	}
-	return all, nil
-}
-
-// otherSide returns the names of the peers that a step partitions the named daemon from, which may include lab.Clients.
-// A nil result means all daemons and clients.
-func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name string) []string {
-	clients := s.From.Has(scenario.Clients)
-	// Random loss names each peer, or the packets between two of the daemons would match the rules of both.
-	if clients && s.IsFromOthers() && s.Loss == nil {
-		return nil
-	}
-	from := []string{}
-	for _, other := range sortedSet(l.OtherSide(s, daemons)) {
-		if other != name {
-			from = append(from, other)
-		}
-	}
-	if clients {
-		from = append(from, lab.Clients)
-	}
-	return from
-}
-
-// sortedSet sorts daemon names, monitors first, and removes duplicates.
-func sortedSet(names []string) []string {
-	slices.SortFunc(names, targets.CompareNames)
-	return slices.Compact(names)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"zeph/internal/lab"
@@ -18,8 +17,8 @@ import (
 	"zeph/internal/sim/scenario"
 )
 
-// stepper executes the steps of a scenario.
-type stepper struct {
+// script executes the steps of a scenario.
+type script struct {
 	*cluster
 	rand *rand.Rand // used only by the takeSteps goroutine
 
@@ -36,13 +35,13 @@ type timedUndo struct {
 }
 
 // takeSteps executes a scenario's steps in order, each when it is due.
-func (st *stepper) takeSteps(ctx context.Context) {
-	last := st.clients.Now()
-	for i := range st.scenario.Steps {
-		step := &st.scenario.Steps[i]
-		if err := st.awaitStep(ctx, step, last); err != nil {
+func (sc *script) takeSteps(ctx context.Context) {
+	last := sc.clients.Now()
+	for i := range sc.scenario.Steps {
+		step := &sc.scenario.Steps[i]
+		if err := sc.awaitStep(ctx, step, last); err != nil {
 			if ctx.Err() == nil {
-				st.journal.FailIn(record.InStep, "step %d, %v: %v", i+1, step, err)
+				sc.journal.FailIn(record.InStep, "step %d, %v: %v", i+1, step, err)
 				continue
 			}
 			return
@@ -50,77 +49,77 @@ func (st *stepper) takeSteps(ctx context.Context) {
 		if ctx.Err() != nil { // a step that is already due does not wait, and so may not have noticed
 			return
 		}
-		last = st.clients.Now()
+		last = sc.clients.Now()
 		text := step.String()
 		if step.When != nil {
 			text = step.When.String() + ": " + text
 		}
-		st.journal.logMark(record.Mark{Text: text, Step: i + 1})
-		err := st.takeStep(ctx, step, cmp.Or(step.At, last))
+		sc.journal.logMark(record.Mark{Text: text, Step: i + 1})
+		err := sc.takeStep(ctx, step, cmp.Or(step.At, last))
 		if ctx.Err() == nil {
-			st.checkOutcome(i+1, step, err)
+			sc.checkOutcome(i+1, step, err)
 		}
 	}
 }
 
 // awaitStep waits until a step is due: at a fixed time, after a delay from the previous step, or when its condition
 // holds.
-func (st *stepper) awaitStep(ctx context.Context, step *scenario.Step, last time.Duration) error {
+func (sc *script) awaitStep(ctx context.Context, step *scenario.Step, last time.Duration) error {
 	switch {
 	case step.When != nil:
 		within := step.Patience()
 		ctx, cancel := cause.WithLimit(ctx, within)
 		defer cancel()
-		return st.watch.AwaitCondition(ctx, step.When)
+		return sc.watch.AwaitCondition(ctx, step.When)
 	case step.At > 0:
-		return lab.Sleep(ctx, step.At-st.clients.Now())
+		return lab.Sleep(ctx, step.At-sc.clients.Now())
 	}
-	return lab.Sleep(ctx, last+step.After-st.clients.Now())
+	return lab.Sleep(ctx, last+step.After-sc.clients.Now())
 }
 
 // undoLater undoes a step after its `for` duration, or when its `until` condition holds.
-func (st *stepper) undoLater(ctx context.Context, step *scenario.Step, undo func(context.Context) error) {
+func (sc *script) undoLater(ctx context.Context, step *scenario.Step, undo func(context.Context) error) {
 	var err error
 	if step.For > 0 {
 		err = lab.Sleep(ctx, step.For)
 	} else {
-		err = st.watch.AwaitCondition(ctx, step.Until)
+		err = sc.watch.AwaitCondition(ctx, step.Until)
 	}
 	if err != nil {
 		return // the run is ending and will undo everything anyway
 	}
-	st.journal.Log("undo: %v", step)
+	sc.journal.Log("undo: %v", step)
 	if err := undo(ctx); err != nil && ctx.Err() == nil {
-		st.journal.Fail("undo %v: %v", step, err)
+		sc.journal.Fail("undo %v: %v", step, err)
 	}
 }
 
 // takeStep executes a step that is due at the given time, and schedules its undo if the step asks for one.
-func (st *stepper) takeStep(ctx context.Context, s *scenario.Step, due time.Duration) error {
-	l, err := awaitVictims(ctx, s, func() (*scenario.Layout, error) { return st.layout(st.rand) })
+func (sc *script) takeStep(ctx context.Context, s *scenario.Step, due time.Duration) error {
+	l, err := awaitVictims(ctx, s, func() (*scenario.Layout, error) { return sc.layout(sc.rand) })
 	if err != nil {
 		return err
 	}
 	daemons := candidates(s, l)
-	st.awaitUndos(daemons, due)
+	sc.awaitUndos(daemons, due)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if err := st.obstacleTo(s, daemons); err != nil {
+	if err := sc.obstacleTo(s, daemons); err != nil {
 		return err
 	}
 	var undo undoFunc
 	if scenario.VerbNamed(s.Do).ByCommand {
-		undo, err = st.operator.takeStep(ctx, s, l)
+		undo, err = sc.operator.takeStep(ctx, s, l)
 	} else {
-		undo, err = stepFuncs[s.Do](st, ctx, s, l)
+		undo, err = stepFuncs[s.Do](sc, ctx, s, l)
 	}
 	if undo != nil && (s.For > 0 || s.Until != nil) {
 		done := make(chan struct{})
 		if s.For > 0 {
-			st.timed = append(st.timed, timedUndo{daemons, due + s.For, done})
+			sc.timed = append(sc.timed, timedUndo{daemons, due + s.For, done})
 		}
-		st.background.Go(func() { st.undoLater(ctx, s, undo); close(done) })
+		sc.background.Go(func() { sc.undoLater(ctx, s, undo); close(done) })
 	}
 	return err
 }
@@ -139,8 +138,8 @@ func candidates(s *scenario.Step, l *scenario.Layout) []string {
 
 // awaitUndos waits for the undos that the scenario has happen to any of the daemons by the given time. A target can take
 // seconds to stop and start a daemon, so a step could otherwise kill one that an earlier step has not restarted yet.
-func (st *stepper) awaitUndos(daemons []string, due time.Duration) {
-	st.timed = slices.DeleteFunc(st.timed, func(u timedUndo) bool {
+func (sc *script) awaitUndos(daemons []string, due time.Duration) {
+	sc.timed = slices.DeleteFunc(sc.timed, func(u timedUndo) bool {
 		if u.due > due || !slices.ContainsFunc(u.daemons, func(name string) bool { return slices.Contains(daemons, name) }) {
 			return false
 		}
@@ -151,108 +150,46 @@ func (st *stepper) awaitUndos(daemons []string, due time.Duration) {
 
 // stepFuncs maps each verb in scenario.Verbs that works on real processes to its implementation. Operator commands are
 // handled separately.
-var stepFuncs = map[string]func(*stepper, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error){
-	"add":    (*stepper).addOSDs,
-	"check":  (*stepper).check,
-	"cut":    (*stepper).breakLinks,
-	"delay":  (*stepper).breakLinks,
-	"drop":   (*stepper).dropPackets,
-	"fill":   (*stepper).breakDaemons,
-	"heal":   (*stepper).heal,
-	"kill":   (*stepper).breakDaemons,
-	"pause":  (*stepper).breakDaemons,
-	"refuse": (*stepper).breakLinks,
-	"resume": (*stepper).resume,
-	"rot":    (*stepper).rot,
-	"slow":   (*stepper).breakDaemons,
-	"start":  (*stepper).start,
-	"stick":  (*stepper).breakDaemons,
-	"stop":   (*stepper).breakDaemons,
-	"wait":   func(*stepper, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error) { return nil, nil },
+var stepFuncs = map[string]func(*script, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error){
+	"add":    (*script).addOSDs,
+	"check":  (*script).check,
+	"cut":    (*script).breakLinks,
+	"delay":  (*script).breakLinks,
+	"drop":   (*script).breakLinks,
+	"fill":   (*script).breakDaemons,
+	"heal":   (*script).heal,
+	"kill":   (*script).breakDaemons,
+	"pause":  (*script).breakDaemons,
+	"refuse": (*script).breakLinks,
+	"resume": (*script).resume,
+	"rot":    (*script).rot,
+	"slow":   (*script).breakDaemons,
+	"start":  (*script).start,
+	"stick":  (*script).breakDaemons,
+	"stop":   (*script).breakDaemons,
+	"wait":   func(*script, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error) { return nil, nil },
 }
 
 // breakDaemons injects the fault named by the step's verb into each daemon that the step selects.
-func (st *stepper) breakDaemons(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	undo, err := st.injector.injectStep(ctx, faultsOf(s, l.Select(s.Selectors()...)))
+func (sc *script) breakDaemons(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	undo, err := sc.tracker.injectStep(ctx, daemonFaultsOf(s, l))
 	if err != nil || !s.Selectors().Has(scenario.Clients) {
 		return undo, err
 	}
-	restartClients := st.killClients(ctx)
+	restartClients := sc.killClients(ctx)
 	return func(ctx context.Context) error { return errors.Join(undo(ctx), restartClients(ctx)) }, nil
 }
 
-func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	daemons := candidates(s, l)
-	all, err := linkFaultsOf(s, l, daemons)
-	if err != nil {
-		return nil, err
-	}
-	undo, err := st.injector.injectStep(ctx, all)
-	if err != nil {
-		return nil, err
-	}
-	return st.trackPartition(sideOf(s, daemons), undo), nil
+func (sc *script) start(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	return nil, sc.tracker.undoVerbs(ctx, l.Select(s.Selectors()...), "kill", "stop")
 }
 
-// partition is a network fault that a step has injected.
-type partition struct {
-	side    string // see sideOf
-	undo    undoFunc
-	isEnded atomic.Bool
+func (sc *script) resume(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	return nil, sc.tracker.undoVerbs(ctx, l.Select(s.Selectors()...), "pause")
 }
 
-// trackPartition lets a later step heal a network fault, and returns a function that ends it.
-func (st *stepper) trackPartition(side string, undo undoFunc) undoFunc {
-	p := &partition{side: side}
-	p.undo = func(ctx context.Context) error {
-		p.isEnded.Store(true)
-		return undo(ctx)
-	}
-	st.partitions = append(st.partitions, p)
-	return p.undo
-}
-
-func (st *stepper) dropPackets(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	if s.LostShare() == 0 { // the baseline of a study; a lab.Cut without a share would lose every packet
-		return st.trackPartition(sideOf(s, candidates(s, l)), func(context.Context) error { return nil }), nil
-	}
-	return st.breakLinks(ctx, s, l)
-}
-
-func (st *stepper) start(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	return nil, st.injector.undoVerbs(ctx, l.Select(s.Selectors()...), "kill", "stop")
-}
-
-func (st *stepper) resume(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	return nil, st.injector.undoVerbs(ctx, l.Select(s.Selectors()...), "pause")
-}
-
-func (st *stepper) heal(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	healsAll, side := len(s.Selectors()) == 0, sideOf(s, l.Select(s.Selectors()...))
-	var undos []undoFunc
-	for _, p := range st.partitions {
-		if !p.isEnded.Load() && (healsAll || p.side == side) {
-			undos = append(undos, p.undo)
-		}
-	}
-	switch {
-	case undos != nil:
-	case !healsAll:
-		return nil, noEffect("no partition has %v as its side", s.Selectors())
-	case !st.scenario.HasRandomFaults():
-		return nil, noEffect("no link is broken")
-	}
-	return nil, targets.InParallel(undos, func(undo undoFunc) error { return undo(ctx) })
-}
-
-// sideOf returns a map key for one side of a partition. The side consists of the given daemons, plus the clients if the
-// step selects them.
-func sideOf(s *scenario.Step, daemons []string) string {
-	return fmt.Sprint(sortedSet(slices.Clone(daemons)), s.Selectors().Has(scenario.Clients))
-}
-
-func (st *stepper) check(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
-	sample, err := st.watch.NextSample(ctx)
+func (sc *script) check(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
+	sample, err := sc.watch.NextSample(ctx)
 	if err == nil && !s.That.Holds(&sample) {
 		err = cause.Errorf(record.Unmet, "the condition does not hold: %s", sample.Summary())
 	}
@@ -265,36 +202,36 @@ type batchAdder interface {
 }
 
 // addOSDs adds OSDs in parallel. Adding them one at a time would trigger another round of peering for each.
-func (st *stepper) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
+func (sc *script) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
 	host := ""
 	for _, t := range s.Selectors() {
 		host = fmt.Sprint("h", t.N)
 	}
-	if t, ok := st.target.(batchAdder); ok {
+	if t, ok := sc.target.(batchAdder); ok {
 		names, err := t.AddTogether(ctx, host, s.Count)
 		for _, name := range names {
-			st.journal.Log("%s has joined", name)
+			sc.journal.Log("%s has joined", name)
 		}
 		return nil, err
 	}
 	return nil, targets.InParallel(make([]struct{}, s.Count), func(struct{}) error {
-		name, err := st.target.Add(ctx, host)
+		name, err := sc.target.Add(ctx, host)
 		if err == nil {
-			st.journal.Log("%s has joined", name)
+			sc.journal.Log("%s has joined", name)
 		}
 		return err
 	})
 }
 
 // killClients closes all clients. They restart after a second, or when the returned function is called.
-func (st *stepper) killClients(ctx context.Context) func(context.Context) error {
-	for _, u := range st.clients.Clients() {
+func (sc *script) killClients(ctx context.Context) func(context.Context) error {
+	for _, u := range sc.clients.Clients() {
 		u.Kill()
 	}
 	undo := func(ctx context.Context) error {
-		return targets.InParallel(st.clients.Clients(), func(u *workload.Client) error { return u.Restart(ctx) })
+		return targets.InParallel(sc.clients.Clients(), func(u *workload.Client) error { return u.Restart(ctx) })
 	}
-	st.background.Go(func() {
+	sc.background.Go(func() {
 		if lab.Sleep(ctx, time.Second) == nil {
 			_ = undo(ctx)
 		}

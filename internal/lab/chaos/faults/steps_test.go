@@ -10,8 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/lab/chaos/workload"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/test/bubble"
 	"zeph/pkg/client"
@@ -23,10 +25,10 @@ type fakeDaemons struct {
 	names []string
 }
 
-func (s fakeDaemons) Daemons(context.Context) ([]targets.Daemon, error) {
-	var all []targets.Daemon
+func (s fakeDaemons) Daemons(context.Context) ([]deployment.Daemon, error) {
+	var all []deployment.Daemon
 	for _, name := range s.names {
-		all = append(all, targets.Daemon{Name: name, State: targets.Running})
+		all = append(all, deployment.Daemon{Name: name, State: deployment.Running})
 	}
 	return all, nil
 }
@@ -41,20 +43,25 @@ func layoutOf(leader string, names ...string) *scenario.Layout {
 func TestCutSides(t *testing.T) {
 	l := layoutOf("", "mon.a", "osd.0", "osd.1", "osd.2")
 	for step, want := range map[string]string{
-		"{do: cut, osd: 1}":                              "[cut osd.1 from mon.a, osd.0, osd.2]",
-		"{do: cut, osd: 1, from: osd.2, way: in}":        "[cut osd.1 from osd.2 (in)]",
-		"{do: cut, osd: [0, 1]}":                         "[cut osd.0 from mon.a, osd.2 cut osd.1 from mon.a, osd.2]",
-		"{do: cut, osd: 1, from: 'others, clients'}":     "[cut osd.1]",
-		"{do: delay, by: 1s, osd: 1, from: clients}":     "[delay osd.1 from clients by 1s]",
-		"{do: cut, on: clients, from: osd.1, way: out}":  "[cut osd.1 from clients (in)]",
-		"{do: delay, by: 1s, on: clients, from: others}": "[delay mon.a from clients by 1s delay osd.0 from clients by 1s delay osd.1 from clients by 1s delay osd.2 from clients by 1s]",
+		"{do: cut, osd: 1}":                               "[cut osd.1 from mon.a, osd.0, osd.2]",
+		"{do: cut, osd: 1, from: osd.2, way: in}":         "[cut osd.1 from osd.2 (in)]",
+		"{do: cut, osd: [0, 1]}":                          "[cut osd.0 from mon.a, osd.2 cut osd.1 from mon.a, osd.2]",
+		"{do: cut, osd: 1, from: 'others, clients'}":      "[cut osd.1]",
+		"{do: cut, osd: [0, 1], from: 'others, clients'}": "[cut osd.0 from mon.a, osd.2, clients cut osd.1 from mon.a, osd.2, clients]",
+		"{do: delay, by: 1s, osd: 1, from: clients}":      "[delay osd.1 from clients by 1s]",
+		"{do: cut, on: clients, from: osd.1, way: out}":   "[cut osd.1 from clients (in)]",
+		"{do: delay, by: 1s, on: clients, from: others}":  "[delay mon.a from clients by 1s delay osd.0 from clients by 1s delay osd.1 from clients by 1s delay osd.2 from clients by 1s]",
 	} {
 		s, err := scenario.Parse("f", []byte("cluster: {mons: 1, osds: 3}\nsteps: ["+step+"]"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		one := &s.Steps[0]
-		if got, err := linkFaultsOf(one, l, l.Select(one.Selectors()...)); fmt.Sprint(got) != want {
+		f, err := faultOf(&s.Steps[0], l)
+		var got []string
+		for _, one := range linkFaultsOf(f, l) {
+			got = append(got, one.Action())
+		}
+		if fmt.Sprint(got) != want {
 			t.Errorf("%s: %v, %v, want %s", step, got, err, want)
 		}
 	}
@@ -112,8 +119,8 @@ func TestListOfDaemonsIsWaitedFor(t *testing.T) {
 // A step that selects the same daemon for both sides of a partition does not partition the daemon from itself.
 func TestDaemonOnBothSides(t *testing.T) {
 	one := scenario.Selectors{{Kind: scenario.OneOSD}}
-	if all, err := linkFaultsOf(&scenario.Step{Do: "cut", On: one, From: one}, layoutOf("", "mon.a", "osd.0"), []string{"osd.0"}); len(all) > 0 || err == nil {
-		t.Errorf("%v", all)
+	if f, err := faultOf(&scenario.Step{Do: "cut", On: one, From: one}, layoutOf("", "mon.a", "osd.0")); err == nil {
+		t.Errorf("%v", f)
 	}
 }
 
@@ -132,8 +139,8 @@ func (s *sluggish) act(text string) error {
 	return nil
 }
 
-func (s *sluggish) Do(_ context.Context, f targets.Fault) error   { return s.act(f.Verb) }
-func (s *sluggish) Undo(_ context.Context, f targets.Fault) error { return s.act("undo " + f.Verb) }
+func (s *sluggish) Inject(_ context.Context, f fault.Fault) error { return s.act(f.Verb) }
+func (s *sluggish) Undo(_ context.Context, f fault.Fault) error   { return s.act("undo " + f.Verb) }
 
 // usersCluster is a sluggish target that belongs to the user.
 type usersCluster struct{ *sluggish }
@@ -151,9 +158,9 @@ func TestFailureEndsFaultsOnUsersCluster(t *testing.T) {
 			if isUsers {
 				target = usersCluster{daemons}
 			}
-			b := testBreaker(t, Config{Scenario: s, Target: target, Clients: workload.New(target, s, 1, nil)})
-			b.injector.counter = nil // there is no cluster to ask
-			b.Strike(t.Context())()
+			b := testPhase(t, Config{Scenario: s, Target: target, Clients: workload.New(target, s, 1, nil)})
+			b.tracker.counter = nil // there is no cluster to ask
+			b.Run(t.Context())()
 			if got := strings.Join(daemons.actions, ", "); got != want || len(b.journal.Failures()) != 1 {
 				t.Errorf("%s, want %s; failures: %q", got, want, b.journal.Failures())
 			}
@@ -172,9 +179,9 @@ func TestStepsKeepTheirOrder(t *testing.T) {
 		must(t, err)
 		bubble.Test(t, func(t *testing.T) {
 			target := &sluggish{fakeDaemons: fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}}
-			b := testBreaker(t, Config{Scenario: s, Target: target, Clients: workload.New(target, s, 1, nil)})
-			b.injector.counter = nil // there is no cluster to ask
-			b.Strike(t.Context())()
+			b := testPhase(t, Config{Scenario: s, Target: target, Clients: workload.New(target, s, 1, nil)})
+			b.tracker.counter = nil // there is no cluster to ask
+			b.Run(t.Context())()
 			if got := strings.Join(target.actions, ", "); got != want {
 				t.Errorf("%s: %s, want %s", steps, got, want)
 			}

@@ -13,8 +13,10 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/preview"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/text/units"
@@ -33,14 +35,16 @@ type Options struct {
 
 // Cluster is a targets.Target for the user's running cluster.
 type Cluster struct {
+	deployment.Deployment // nil until the daemons have been found
+
 	scenario   *scenario.Scenario
 	progress   func(format string, args ...any)
 	journal    *journal
-	deployment deployment
-	gates      *gates         // nil while undoing a journal
-	admin      *client.Client // nil while not connected
+	lease      deployment.Lease // partitions and delays, which expire and are therefore not in the journal
+	checkGates func() error     // returns nil if all members obey the list of faults
+	admin      *client.Client   // nil while not connected
 	members    members
-	daemons    []targets.Daemon
+	daemons    []deployment.Daemon
 	warnings   []string
 	opened     time.Time
 	baseline   *baseline // set by Up
@@ -92,7 +96,7 @@ func (c *Cluster) open(ctx context.Context) error {
 	if err := c.findDaemons(ctx, s); err != nil {
 		return err
 	}
-	if err := c.gates.checkNoFaults(); err != nil {
+	if err := c.checkNoFaults(ctx); err != nil {
 		return err
 	}
 	return c.fitScenario(s)
@@ -103,12 +107,22 @@ func (c *Cluster) findDaemons(ctx context.Context, s *snapshot) error {
 	c.members, c.warnings = s.members(), s.warnings()
 	locations := preview.Locations(s.m.Crush())
 	for _, name := range c.members.names() {
-		c.daemons = append(c.daemons, targets.Daemon{Name: name, Location: locations[name]})
+		c.daemons = append(c.daemons, deployment.Daemon{Name: name, Location: locations[name]})
 	}
 	if err := c.findDeployment(ctx); err != nil {
 		return err
 	}
-	c.gates = openGates(c.deployment, c.members.names())
+	c.checkGates = sync.OnceValue(func() error { return c.CheckGates(c.members.names()) })
+	return nil
+}
+
+// checkNoFaults rejects a cluster in which the user has injected faults, which a run could not tell from its own.
+func (c *Cluster) checkNoFaults(ctx context.Context) error {
+	listed, _ := c.Faults(ctx) // a cluster without gates can still run other faults, and Can explains the error
+	// A daemon that has exited is either marked out, and then takes no part, or fails the checks of the cluster's health.
+	if faults := fault.Matching(listed, func(f *fault.Fault) bool { return !f.EndsProcess() }); len(faults) > 0 {
+		return fmt.Errorf("the cluster already has a fault (%v): end it first with %s", faults[0], fault.HealCommand)
+	}
 	return nil
 }
 
@@ -122,19 +136,21 @@ func (c *Cluster) fitScenario(s *snapshot) error {
 
 // osds returns the names of the OSDs that were up at the start.
 func (c *Cluster) osds() []string {
-	return slices.DeleteFunc(c.members.names(), func(name string) bool { return !isOSD(name) })
+	return slices.DeleteFunc(c.members.names(), func(name string) bool { return !deployment.IsOSD(name) })
 }
 
 // Close disconnects and releases the lock. It undoes nothing.
 func (c *Cluster) Close() {
 	c.disconnect()
-	c.gates.close()
+	if c.Deployment != nil {
+		c.Deployment.Close()
+	}
 	c.journal.unlock()
 }
 
 // Record describes the cluster and, after Up, the workload's pools.
 func (c *Cluster) Record() *record.Cluster {
-	r := &record.Cluster{FSID: c.journal.FSID, Where: c.deployment.String()}
+	r := &record.Cluster{FSID: c.journal.FSID, Where: c.String()}
 	for _, d := range c.daemons {
 		if d.IsOSD() {
 			r.OSDs++
@@ -188,7 +204,7 @@ func (c *Cluster) Add(context.Context, string) (string, error) { return "", targ
 
 // Daemons returns the monitors, and the OSDs that were up at the start. Their states reflect only the run's faults,
 // because polling a container engine would load the machine more than the workload does.
-func (c *Cluster) Daemons(context.Context) ([]targets.Daemon, error) {
+func (c *Cluster) Daemons(context.Context) ([]deployment.Daemon, error) {
 	daemons := slices.Clone(c.daemons)
 	for i := range daemons {
 		daemons[i].State = c.stateOf(daemons[i].Name)
@@ -198,18 +214,18 @@ func (c *Cluster) Daemons(context.Context) ([]targets.Daemon, error) {
 
 // Mend undoes the run's faults, and restores the flags and weights that it has changed.
 func (c *Cluster) Mend(ctx context.Context) error {
-	return errors.Join(c.gates.clear(), c.undoFaults(ctx), c.undoCommands(ctx))
+	return errors.Join(c.lease.Clear(), c.undoFaults(ctx), c.undoCommands(ctx))
 }
 
 // Down undoes all changes of the run, including its pools, and then deletes the journal.
 func (c *Cluster) Down(ctx context.Context) error {
 	c.forgetIfShutDown(ctx)
-	hitMonitor := len(c.faults(func(f *fault) bool { return !isOSD(f.Daemon) })) > 0
+	hitMonitor := len(c.faults(func(f *faultChange) bool { return !deployment.IsOSD(f.Fault.Daemon()) })) > 0
 	c.touched.Range(func(name, _ any) bool {
-		hitMonitor = hitMonitor || !isOSD(name.(string))
+		hitMonitor = hitMonitor || !deployment.IsOSD(name.(string))
 		return true
 	})
-	_ = c.gates.clear()            // at worst, these faults expire
+	_ = c.lease.Clear()            // at worst, these faults expire
 	errFaults := c.undoFaults(ctx) // first, because the rest needs a quorum
 	err := c.restoreCluster(ctx)
 	if err != nil && hitMonitor { // the monitors may have been holding an election
@@ -234,7 +250,7 @@ func (c *Cluster) restoreCluster(ctx context.Context) error {
 	if err == nil {
 		return errors.Join(c.undoCommands(ctx), c.removePools(ctx))
 	}
-	if errors.Is(err, errReplaced) || c.deployment.isRemoved(ctx) {
+	if errors.Is(err, errReplaced) || c.IsRemoved(ctx) {
 		return nil
 	}
 	return err
@@ -242,8 +258,8 @@ func (c *Cluster) restoreCluster(ctx context.Context) error {
 
 // Logs saves what the daemons have logged during the run.
 func (c *Cluster) Logs(ctx context.Context, directory string) error {
-	return targets.InParallel(c.daemons, func(d targets.Daemon) error {
-		text, err := c.deployment.log(ctx, d.Name, c.opened)
+	return targets.InParallel(c.daemons, func(d deployment.Daemon) error {
+		text, err := c.Log(ctx, d.Name, c.opened)
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/scenario"
 	_ "zeph/internal/test/testenv"
 	"zeph/pkg/client"
@@ -131,7 +132,7 @@ func TestCheckRestored(t *testing.T) {
 	for _, want := range []string{"osd.7 is down", "mon.c is not in the quorum", "of pool demo has corrupt"} {
 		expectError(t, s.checkRestored(c.members), want)
 	}
-	c.members, c.deployment = members{"mon.a": {}}, &oneDaemon{others: targets.Gone}
+	c.members, c.Deployment = members{"mon.a": {}}, &oneDaemon{others: deployment.Gone}
 	expectError(t, c.checkProcesses(t.Context()), "mon.a is not running")
 }
 

@@ -9,7 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"zeph/internal/lab/chaos/engine"
+	"zeph/internal/lab/deployment"
+	"zeph/internal/lab/deployment/engine"
 )
 
 // fakeContainer describes a container of a fake engine.
@@ -33,7 +34,7 @@ func (c fakeContainer) inspection() map[string]any {
 // files returns the container's identity file by its argument to docker cp.
 func (c fakeContainer) files() map[string]string {
 	dir := c.id + ":/data/" + c.id
-	if isOSD(c.daemon) {
+	if deployment.IsOSD(c.daemon) {
 		return map[string]string{dir + "/super": fmt.Sprintf("zeph-store\nosd %s\nuuid %s\n", c.daemon[4:], c.store)}
 	}
 	return map[string]string{dir + "/monitor": fmt.Sprintf("zeph-mon\nname %s\nstore %s\n", c.daemon[4:], c.store)}
@@ -99,22 +100,11 @@ func TestFindProject(t *testing.T) {
 			if p, err := findProject(t.Context(), cluster); err != nil {
 				got = err.Error()
 			} else if p != nil {
-				got = fmt.Sprint(p.Project, " ", p.Containers["mon.a"].ID, " ", p.Containers["osd.0"].ID)
+				got = fmt.Sprint(p.Project, " ", p.Pinned["mon.a"].ID, " ", p.Pinned["osd.0"].ID)
 			}
 			if !strings.Contains(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
 	}
-}
-
-func FuzzParseIdentity(f *testing.F) {
-	f.Add([]byte("zeph-store\nformat 2\nosd 3\nuuid 6f1d\n"))
-	f.Add([]byte("zeph-mon\nname a\nstore\n"))
-	f.Fuzz(func(t *testing.T, text []byte) {
-		id := parseIdentity(text)
-		if (id.name == "") != (id.store == "") || !bytes.Contains(text, []byte(id.store)) {
-			t.Errorf("%+v", id)
-		}
-	})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/run/realtime"
 	"zeph/internal/run/runninglab"
 	"zeph/pkg/client"
@@ -28,7 +29,7 @@ type clientSource struct {
 func findCluster(ctx context.Context, o client.OpenOptions) (clientSource, *realtime.Cluster, error) {
 	file, path, err := o.ReadCluster()
 	if errors.Is(err, runninglab.ErrNone) && o.Name == "" && o.Keyring == "" {
-		file, err := relayConfig(ctx, "")
+		file, err := new(deployment.Compose).ClusterFile(ctx)
 		if err != nil {
 			return clientSource{}, nil, fmt.Errorf("found no cluster file and no running lab, and %w", err)
 		}
@@ -108,7 +109,7 @@ func (c *Cluster) reconnect(ctx context.Context) error {
 	file, err := realtime.ReadCluster(source.ClusterFile)
 	isUsable := err == nil && file.FSID.String() == c.journal.FSID
 	if !isUsable && source.fetched == nil {
-		own, err := c.deployment.clusterFile(ctx)
+		own, err := c.ClusterFile(ctx)
 		if err != nil {
 			return err
 		}

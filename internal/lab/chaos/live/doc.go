@@ -1,6 +1,6 @@
 // Package live is the chaos target "running": a lab or Compose project that the user has started and keeps data in.
 //
-//	Open ──▶ the user confirms ──▶ Up ──▶ Do, Undo, Command ──▶ Mend ──▶ CheckObjects ──▶ Down
+//	Open ──▶ the user confirms ──▶ Up ──▶ Inject, Command   ──▶ Mend ──▶ CheckObjects ──▶ Down
 //	  │                             │            │                                          │
 //	  checks, changes nothing       └────────────┴──▶ journal ◀── Clean, after a crash      removes the pools
 //
@@ -22,13 +22,11 @@
 //	rolling.go                 adapting a rolling restart to the cluster's OSDs
 //	postflight.go              whether the cluster is whole again afterwards
 //	connect.go                 finding the cluster file, and connecting
-//	deployment.go              proving which processes belong to the cluster; lab.go and compose.go do so for each kind
-//	containers.go              finding a daemon's identity and the relay in containers
+//	members.go                 proving which processes belong to the cluster; lab.go and compose.go do so for each kind
 //	survey.go                  which scenarios the cluster can run
 //	alive.go                   telling the monitors that the run is in progress
 //	journal.go                 the journal, its lock, and Clean
 //	faults.go                  faults in daemons
-//	gate.go                    partitions and delays, which expire and are therefore not in the journal
 //	find.go                    finding the cluster for faults outside a run
 //	commands.go                flags and weights
 //	pools.go                   the workload's pools

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/lab/chaos/engine"
-	"zeph/internal/lab/chaos/inject"
-	"zeph/internal/net/cutgate"
+	"zeph/internal/lab/deployment"
+	"zeph/internal/lab/deployment/engine"
 	"zeph/internal/run/realtime"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -21,7 +21,7 @@ import (
 
 // Found is the user's cluster, for faults outside a run. Finding it needs no monitor, so that any fault can be healed.
 type Found struct {
-	*inject.Injector
+	deployment.Deployment
 	Mons []string // the monitors in the cluster file, such as mon.a
 
 	fsid   osdmap.UUID
@@ -39,18 +39,18 @@ func Find(ctx context.Context, o client.OpenOptions) (*Found, error) {
 		f.Mons = append(f.Mons, "mon."+mon.Name)
 	}
 	if l := labWith(f.fsid, source.ClusterFile); l != nil {
-		f.Injector = inject.ForLab(l)
+		f.Deployment = deployment.OfLab(l)
 		return f, nil
 	}
-	if dir := os.Getenv(cutgate.DirEnv); dir != "" {
-		f.Injector = inject.InContainer(cutgate.Dir(dir))
+	if dir := os.Getenv(fault.DirEnv); dir != "" {
+		f.Deployment = deployment.InContainer(fault.Dir(dir))
 		return f, nil
 	}
 	project, err := projectWith(ctx, f.fsid)
 	if err != nil {
 		return nil, err
 	}
-	f.Injector = inject.ForProject(project, daemonIn)
+	f.Deployment = &deployment.Compose{Project: project}
 	return f, nil
 }
 
@@ -65,19 +65,6 @@ func (f *Found) UndoAbandonedRun(ctx context.Context) (directory string, err err
 		return "", nil
 	}
 	return cleanOne(ctx, f.fsid.String())
-}
-
-// daemonIn returns the name of a container's daemon. It reads the store only if the container's settings do not say,
-// because that takes a command for each container.
-func daemonIn(ctx context.Context, c *engine.Container) (string, error) {
-	if id := c.Env("ZEPH_ID"); id != "" && c.Runs("zeph-osd") && !slices.Contains(c.Args, "--id") {
-		return "osd." + id, nil
-	}
-	if i := slices.Index(c.Args, "--name"); i >= 0 && i+1 < len(c.Args) && c.Runs("zeph-mon") {
-		return "mon." + c.Args[i+1], nil
-	}
-	id, err := identityOf(ctx, c)
-	return id.name, err
 }
 
 // labWith returns the lab that owns a cluster file, or else the only running lab with an fsid, or else nil.
@@ -109,7 +96,7 @@ func projectWith(ctx context.Context, fsid osdmap.UUID) (string, error) {
 	isRead := map[string]bool{}
 	for _, c := range all {
 		// The clients' containers count too, because faults may have stopped all daemons.
-		isMember := c.Runs("zeph-mon") || c.Runs("zeph-osd") || c.Env(cutgate.DirEnv) != ""
+		isMember := c.Runs("zeph-mon") || c.Runs("zeph-osd") || c.Env(fault.DirEnv) != ""
 		if !isMember || isRead[c.Project()] {
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/fault"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -212,7 +212,7 @@ func (f *forecast) reject(s *scenario.Scenario, step int, c *scenario.Condition)
 }
 
 func (f *forecast) downText() string {
-	names := slices.SortedFunc(maps.Keys(f.down), targets.CompareNames)
+	names := slices.SortedFunc(maps.Keys(f.down), fault.CompareNames)
 	if len(names) == 1 {
 		return names[0] + " is"
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/test/bubble"
 	"zeph/zephtest"
@@ -58,7 +59,7 @@ func rejectedScenarios(t *testing.T, racks string) []string {
 	c, s := attach(t, zephtest.Start(t, 3, len(racks), zephtest.Hosts(3)))
 	for id, rack := range racks {
 		location := fmt.Sprintf("host=h%d rack=r%c", id%3, rack)
-		c.daemons = append(c.daemons, targets.Daemon{Name: fmt.Sprint("osd.", id), Location: location})
+		c.daemons = append(c.daemons, deployment.Daemon{Name: fmt.Sprint("osd.", id), Location: location})
 	}
 	var rejected []string
 	for name, text := range shippedScenarios(t) {

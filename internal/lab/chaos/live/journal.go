@@ -15,20 +15,21 @@ import (
 	"syscall"
 
 	"zeph/internal/disk/durable"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/run/runninglab"
 	"zeph/pkg/osdmap"
 )
 
 // changes is the content of a journal: which cluster a run uses, and what it has changed there and not yet undone.
 type changes struct {
-	Folder  string             `json:"folder"` // the run's directory
-	FSID    string             `json:"fsid"`
-	Created osdmap.UnixMilli   `json:"created_ms"` // tells apart clusters that were created with the same fsid
-	Client  clientSource       `json:"client"`
-	Lab     *labDeployment     `json:"lab,omitempty"`
-	Compose *composeDeployment `json:"compose,omitempty"`
+	Folder  string              `json:"folder"` // the run's directory
+	FSID    string              `json:"fsid"`
+	Created osdmap.UnixMilli    `json:"created_ms"` // tells apart clusters that were created with the same fsid
+	Client  clientSource        `json:"client"`
+	Lab     *deployment.Lab     `json:"lab,omitempty"`
+	Compose *deployment.Compose `json:"compose,omitempty"`
 
-	Faults  []*fault        `json:"faults,omitempty"`
+	Faults  []*faultChange  `json:"faults,omitempty"`
 	Flags   []*flagChange   `json:"flags,omitempty"`
 	Weights []*weightChange `json:"weights,omitempty"`
 	Pools   []*ownPool      `json:"pools,omitempty"`
@@ -148,17 +149,17 @@ func (j *journal) undoLeftovers(ctx context.Context) (directory string, err erro
 	if err != nil {
 		return "", fmt.Errorf("%s: %w; undo what it lists by hand, and then delete it", j.path, err)
 	}
-	c := &Cluster{journal: &journal{path: j.path, changes: left}, deployment: left.Lab}
-	if left.Compose != nil {
-		c.deployment = left.Compose
-		defer left.Compose.faultList().Close()
+	c := &Cluster{journal: &journal{path: j.path, changes: left}, Deployment: left.Lab}
+	if left.Compose != nil { // the run's helper has already ended the faults of the gates
+		c.Deployment = left.Compose
 	} else {
-		endAbandoned(left.Lab)
+		_ = left.Lab.List().Renew(nil, 0) // they expire anyway
 	}
+	defer c.Deployment.Close()
 	defer c.disconnect()
 	if err := c.Down(ctx); err != nil {
 		return "", fmt.Errorf("undo the run in %s: %w; make sure that %v is running and try again, or delete %s to give up",
-			left.Folder, err, c.deployment, j.path)
+			left.Folder, err, c.Deployment, j.path)
 	}
 	return left.Folder, nil
 }

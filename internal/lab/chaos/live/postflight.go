@@ -10,6 +10,7 @@ import (
 	"zeph/internal/lab/chaos/cause"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/pkg/status"
 )
 
@@ -38,9 +39,9 @@ func (s *snapshot) checkRestored(before members) error {
 	now := s.members()
 	for _, name := range before.names() {
 		isVoting := func(mon status.Mon) bool { return "mon."+mon.Name == name && isInQuorum(&mon) }
-		if _, isUp := now[name]; isOSD(name) && !isUp {
+		if _, isUp := now[name]; deployment.IsOSD(name) && !isUp {
 			errs = append(errs, cause.Errorf(record.NoReply, "%s is down", name))
-		} else if !isOSD(name) && !slices.ContainsFunc(s.mons.Mons, isVoting) {
+		} else if !deployment.IsOSD(name) && !slices.ContainsFunc(s.mons.Mons, isVoting) {
 			errs = append(errs, cause.Errorf(record.NoReply, "%s is not in the quorum", name))
 		}
 	}
@@ -55,7 +56,7 @@ func (s *snapshot) checkRestored(before members) error {
 // inspected, for example because the user has recreated its container, the monitors' view decides.
 func (c *Cluster) checkProcesses(ctx context.Context) error {
 	return targets.InParallel(c.members.names(), func(name string) error {
-		if p, err := c.deployment.inspect(ctx, name); err == nil && p.state != targets.Running {
+		if p, err := c.Inspect(ctx, name); err == nil && p.State != deployment.Running {
 			return cause.Errorf(record.Exited, "%s is not running", name)
 		}
 		return nil

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/fault"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
@@ -27,7 +27,7 @@ func checkSpares(m *osdmap.Map, layout *scenario.Layout, s *scenario.Scenario) e
 				return cannot("scenario %s: step %d needs all PGs to be clean without %s, but this cluster has too few "+
 					"other OSDs or hosts for the replicas; without --target running, the scenario gets the cluster "+
 					"that it was written for",
-					s.Name, i+1, strings.Join(slices.SortedFunc(maps.Keys(gone), targets.CompareNames), ", "))
+					s.Name, i+1, strings.Join(slices.SortedFunc(maps.Keys(gone), fault.CompareNames), ", "))
 			}
 		}
 		switch step.Do {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/sim/scenario"
 )
@@ -101,20 +102,24 @@ func (unsupported) Is(target error) bool { return target == targets.ErrCannot }
 func cannot(format string, args ...any) error { return unsupported(fmt.Sprintf(format, args...)) }
 
 // Can returns nil if a verb works on this cluster.
-func (c *Cluster) Can(verb string) error {
+func (c *Cluster) Can(verb string) (err error) {
 	switch {
 	case slices.Contains(commonVerbs, verb):
-		return nil
-	case c.gates.handles(verb):
-		if err := c.gates.check(); err != nil {
-			return cannot("%v", err)
-		}
-		return nil
-	case slices.Contains(labVerbs, verb):
-		return c.deployment.can(verb)
+	case !slices.Contains(labVerbs, verb):
+		return targets.ErrCannot
+	case c.UsesGate(verb):
+		err = c.checkGates()
+	default:
+		err = c.Deployment.Can(verb)
 	}
-	return targets.ErrCannot
+	if err != nil {
+		return cannot("%v", err)
+	}
+	return nil
 }
+
+// UsesGate implements targets.Gated.
+func (*Cluster) UsesGate(verb string) bool { return fault.GatesMake(verb) }
 
 // LeftOut returns the parts of a scenario that describe the cluster, which a run must not change.
 func LeftOut(s *scenario.Scenario) []string {

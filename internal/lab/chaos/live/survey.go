@@ -28,7 +28,7 @@ func Survey(ctx context.Context, o client.OpenOptions, all []*scenario.Scenario,
 	if err != nil {
 		return nil, err
 	}
-	defer c.gates.close()
+	defer c.Deployment.Close()
 	reasons := make([]error, len(all))
 	for i, s := range all {
 		c.scenario = s

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/sim/history"
 	"zeph/internal/sim/scenario"
@@ -62,14 +63,14 @@ type Mark struct {
 	At time.Duration `json:"at_ns"`
 	// What is one of "do" (the fault is injected), "undo" (undoing it starts), "undone" (undoing it has finished) or
 	// "say" (a log message).
-	What  string         `json:"what"`
-	N     int            `json:"n,omitempty"`     // fault number, shared by its do, undo and undone marks
-	Fault *targets.Fault `json:"fault,omitempty"` // the fault; set in "do" and "undo" marks
-	Text  string         `json:"text,omitempty"`  // the message of a "say" mark
-	Step  int            `json:"step,omitempty"`  // in a "say" mark, the 1-based number of the step being announced
-	Ended bool           `json:"ended,omitempty"` // set in the "say" mark that ends the fault phase
-	Down  string         `json:"down,omitempty"`  // in a "say" mark, the OSD that a command is about to mark down
-	Idle  int            `json:"idle,omitempty"`  // in a "say" mark, the number of a step that has had no effect
+	What  string       `json:"what"`
+	N     int          `json:"n,omitempty"`     // fault number, shared by its do, undo and undone marks
+	Fault *fault.Fault `json:"fault,omitempty"` // the fault; set in "do" and "undo" marks
+	Text  string       `json:"text,omitempty"`  // the message of a "say" mark
+	Step  int          `json:"step,omitempty"`  // in a "say" mark, the 1-based number of the step being announced
+	Ended bool         `json:"ended,omitempty"` // set in the "say" mark that ends the fault phase
+	Down  string       `json:"down,omitempty"`  // in a "say" mark, the OSD that a command is about to mark down
+	Idle  int          `json:"idle,omitempty"`  // in a "say" mark, the number of a step that has had no effect
 }
 
 // Facts holds everything that a run recorded apart from its history, faults and samples. Times are relative to when the

@@ -13,12 +13,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"zeph/internal/disk/durable"
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/lab/chaos/engine"
+	"zeph/internal/lab/deployment"
+	"zeph/internal/lab/deployment/engine"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/text/units"
 	"zeph/pkg/client"
@@ -30,20 +31,14 @@ import (
 // contains:
 //
 //	docker-compose.json   the services, for docker-compose
-//	compose.json          active changes (composeState), written before they are applied
+//	compose.json          changes to the services (composeState), written before they are applied
+//	faults.json           the list of faults; see package fault
 //	zeph.yaml             the cluster file, copied from the containers with the administrator's keyring
 type composeTarget struct {
+	*deployment.Compose
 	opts Options
 
-	// result of the latest container inspection, which provides the addresses that clients dial
-	inspected  atomic.Pointer[[]container]
-	recent     atomic.Pointer[inspection] // see recentContainers
-	generation atomic.Uint64              // increases when an inspection starts or the state changes, which makes recent obsolete
-	starting   atomic.Int32               // number of containers being started, whose daemons serve before the engine's command returns
-
-	delays delayQueues // packet queues that implement the active delay faults
-
-	networkMu sync.Mutex // held while changing the packet filter rules or the Compose services
+	servicesMu sync.Mutex // held while changing the Compose services
 
 	mu    sync.Mutex   // guards state, as calls may run in parallel
 	state composeState // mirrors compose.json; its slices and maps are immutable
@@ -59,20 +54,16 @@ type composeState struct {
 	Racks     int               `json:"racks,omitempty"`      // number of racks in the scenario
 	HostRacks []string          `json:"host_racks,omitempty"` // see Scenario.HostRacks
 	Extra     map[string]string `json:"extra,omitempty"`      // names of OSDs added after startup, keyed by Compose service
-	Cuts      []lab.Cut         `json:"cuts,omitempty"`       // active partitions and delays
-	Held      []heldDisk        `json:"held,omitempty"`       // disks that hang or are slow
 	Resized   []string          `json:"resized,omitempty"`    // OSDs whose disk capacity differs from the default
-}
 
-// heldDisk is a disk that hangs or is slow.
-type heldDisk struct {
-	Daemon string `json:"Of"`
-	Hold   lab.Hold
+	// Held lists the hung and slow disks of a run of a release up to 0.13, which Down must release.
+	Held []struct{ Hold lab.Hold } `json:"held,omitempty"`
 }
 
 func openCompose(o Options) (Target, error) {
 	t := &composeTarget{opts: o}
 	t.state.Project = fmt.Sprintf("zephchaos%x", sha256.Sum256([]byte(o.Folder)))[:24]
+	t.Compose = deployment.OwnProject(t.state.Project, t.path(""), t.daemonOf)
 	text, err := os.ReadFile(t.path("compose.json"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return t, nil
@@ -83,6 +74,7 @@ func openCompose(o Options) (Target, error) {
 	if err := json.Unmarshal(text, &t.state); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.path("compose.json"), err)
 	}
+	t.Project = t.state.Project
 	return t, nil
 }
 
@@ -102,8 +94,7 @@ func (t *composeTarget) update(change func(*composeState)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	change(&t.state)
-	t.generation.Add(1)
-	return t.writeFile("compose.json", t.state)
+	return t.Change(func() error { return t.writeFile("compose.json", t.state) }) // it names the daemons of containers
 }
 
 // current returns a copy of the state.
@@ -131,22 +122,7 @@ func (t *composeTarget) Can(verb string) error {
 	if !Supports(scenario.Compose, verb) {
 		return ErrCannot
 	}
-	switch verb {
-	case "cut", "refuse":
-		if err := lab.CanCut(""); err != nil {
-			return err
-		}
-		return checkBridgeFilter()
-	case "delay", "drop":
-		return errors.Join(lab.CanDelay(), checkBridgeFilter())
-	case "stick", "slow":
-		return lab.CanHang()
-	case "rot":
-		if os.Getuid() != 0 {
-			return errors.New("container volumes belong to root: run this as root")
-		}
-	}
-	return nil
+	return t.Compose.Can(verb)
 }
 
 // Up starts the containers. It builds the image only if it is missing, so run docker-compose build after changing the
@@ -244,8 +220,7 @@ func (t *composeTarget) ensureImage(ctx context.Context) error {
 			build = []string{"build", "--build-arg", "REVISION=" + strings.TrimSpace(string(revision)), "setup"}
 		}
 	}
-	_, err := t.compose(ctx, build...)
-	return err
+	return t.compose(ctx, build...)
 }
 
 // Image returns the image that the containers run.
@@ -284,10 +259,10 @@ func imageName() string {
 // different subnets.
 func (t *composeTarget) startContainers(ctx context.Context, s *scenario.Scenario) error {
 	for tries := 0; ; tries++ {
-		_, err := t.compose(ctx, "up", "-d")
+		err := t.compose(ctx, "up", "-d")
 		if err == nil {
 			t.progress("started %d containers in project %s", s.Mons+s.OSDs+1, t.current().Project)
-			_, err := t.inspect(ctx)
+			_, err := t.Containers(ctx)
 			return err
 		}
 		if tries == 5 || !strings.Contains(err.Error(), "overlap") {
@@ -327,8 +302,8 @@ func (t *composeTarget) Add(ctx context.Context, host string) (string, error) {
 
 // AddTogether is like Add for several OSDs, which it starts with one run of docker-compose.
 func (t *composeTarget) AddTogether(ctx context.Context, host string, count int) (names []string, err error) {
-	t.networkMu.Lock()
-	defer t.networkMu.Unlock()
+	t.servicesMu.Lock()
+	defer t.servicesMu.Unlock()
 	var file composeFile
 	if err := t.readFile("docker-compose.json", &file); err != nil {
 		return nil, err
@@ -357,7 +332,7 @@ func (t *composeTarget) AddTogether(ctx context.Context, host string, count int)
 		}
 		names = append(names, name)
 	}
-	return names, t.applyCuts(ctx)
+	return names, t.RefreshFilter(ctx)
 }
 
 // startService creates the services' containers, or replaces those whose definition has changed. Cancelling ctx does
@@ -366,11 +341,9 @@ func (t *composeTarget) startService(ctx context.Context, services ...string) er
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ReadyTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deployment.ReadyTimeout)
 	defer cancel()
-	defer t.noteStart()()
-	_, err := t.compose(ctx, append([]string{"up", "-d", "--no-deps"}, services...)...)
-	return err
+	return t.compose(ctx, append([]string{"up", "-d", "--no-deps"}, services...)...)
 }
 
 // setDaemon records which daemon a service runs.
@@ -405,12 +378,12 @@ func (c *composeState) location(host string) string {
 
 // awaitName waits until an OSD whose id is assigned by the monitors is ready, and returns its name.
 func (t *composeTarget) awaitName(ctx context.Context, service string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, ReadyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, deployment.ReadyTimeout)
 	defer cancel()
 	for {
 		c, err := t.serviceContainer(service)
 		if err != nil { // the last inspection predates the container
-			if _, err = t.inspect(ctx); err == nil {
+			if _, err = t.Containers(ctx); err == nil {
 				c, err = t.serviceContainer(service)
 			}
 		}
@@ -432,13 +405,13 @@ func (t *composeTarget) awaitName(ctx context.Context, service string) (string, 
 	}
 }
 
-// ReadyTimeout limits how long a daemon may take to start. It allows for a busy machine.
-const ReadyTimeout = 2 * time.Minute
-
 // Down removes the containers, networks and volumes, and keeps the image. It also works if the run's directory has been
 // removed.
 func (t *composeTarget) Down(ctx context.Context) error {
-	err := t.releaseAll(ctx)
+	err := t.Release(ctx)
+	for _, held := range t.current().Held {
+		err = errors.Join(err, held.Hold.Release(ctx))
+	}
 	of := "label=" + engine.ProjectLabel + "=" + t.current().Project
 	for _, kind := range []struct{ list, remove []string }{
 		{[]string{"ps", "-aq"}, []string{"rm", "-f", "-v"}},
@@ -477,78 +450,31 @@ func (t *composeTarget) isEmpty(ctx context.Context, network string) bool {
 
 // Mend undoes all faults.
 func (t *composeTarget) Mend(ctx context.Context) error {
-	if err := t.releaseAll(ctx); err != nil {
-		return err
-	}
-	if _, err := t.inspect(ctx); err != nil {
+	if err := t.Release(ctx); err != nil {
 		return err
 	}
 	var errs []error
 	for _, name := range t.current().Resized {
-		c, err := t.containerOf(name)
-		if err == nil {
-			err = t.resize(ctx, c, 0)
-		}
-		errs = append(errs, err)
+		errs = append(errs, t.resize(ctx, name, 0))
 	}
-	all, err := t.inspect(ctx)
-	errs = append(errs, err, InParallel(all, func(c container) error {
-		if c.daemon == "" || c.state() != Gone {
-			return nil
-		}
-		return t.startContainer(ctx, c)
+	daemons, err := t.Daemons(ctx)
+	gone := slices.DeleteFunc(daemons, func(d deployment.Daemon) bool { return d.State != deployment.Gone })
+	errs = append(errs, err, InParallel(deployment.NamesOf(gone), func(name string) error {
+		return t.Undo(ctx, fault.Fault{Verb: fault.Kill}.On(name))
 	}))
-	_, err = t.inspect(ctx)
+	_, err = t.Containers(ctx)
 	return errors.Join(append(errs, err)...)
-}
-
-// releaseAll removes all partitions, releases hung disks, and resumes paused containers.
-func (t *composeTarget) releaseAll(ctx context.Context) error {
-	t.networkMu.Lock()
-	defer t.networkMu.Unlock()
-	var err error
-	for _, h := range t.current().Held {
-		err = errors.Join(err, h.Hold.Release(ctx))
-	}
-	if lab.CanCut("") == nil {
-		err = errors.Join(err, t.filter().Remove(), t.delays.close())
-	}
-	all, e := t.inspect(ctx)
-	err = errors.Join(err, e)
-	for _, c := range all {
-		if c.state() == Paused {
-			_, e := engine.Docker(ctx, "unpause", c.ID)
-			err = errors.Join(err, e)
-		}
-	}
-	if now := t.current(); err != nil || len(now.Held)+len(now.Cuts) == 0 {
-		return err
-	}
-	return t.update(func(c *composeState) { c.Held, c.Cuts = nil, nil })
-}
-
-// Daemons returns the containers that run monitors and OSDs.
-func (t *composeTarget) Daemons(ctx context.Context) ([]Daemon, error) {
-	containers, err := t.recentContainers(ctx)
-	var all []Daemon
-	for _, c := range containers {
-		if c.daemon != "" {
-			all = append(all, Daemon{Name: c.daemon, State: c.state(), Location: c.Env("ZEPH_CRUSH_LOCATION"), Log: "docker logs " + strings.TrimPrefix(c.Name, "/")})
-		}
-	}
-	slices.SortFunc(all, func(a, b Daemon) int { return CompareNames(a.Name, b.Name) })
-	return all, err
 }
 
 // Logs saves the output of the daemons' containers.
 func (t *composeTarget) Logs(ctx context.Context, directory string) error {
-	containers, err := t.inspect(ctx)
+	containers, err := t.Containers(ctx)
 	for _, c := range containers {
-		if c.daemon == "" {
+		if c.Daemon == "" {
 			continue
 		}
 		out, e := engine.Logs(ctx, c.ID)
-		err = errors.Join(err, e, os.WriteFile(filepath.Join(directory, c.daemon+".log"), out, 0o644))
+		err = errors.Join(err, e, os.WriteFile(filepath.Join(directory, c.Daemon+".log"), out, 0o644))
 	}
 	return err
 }

@@ -8,7 +8,8 @@ import (
 
 	"zeph/internal/disk/durable"
 	"zeph/internal/lab"
-	"zeph/internal/lab/chaos/engine"
+	"zeph/internal/lab/deployment"
+	"zeph/internal/lab/deployment/engine"
 	"zeph/internal/net/auth"
 	"zeph/internal/net/messenger/zmq"
 	"zeph/internal/run/realtime"
@@ -36,7 +37,7 @@ func (t *composeTarget) dialFrom(ctx context.Context, beside, network, addr stri
 // route returns the network namespace to dial from, and the address to dial. The cluster file lists monitors by Compose
 // service name, so route resolves such a name to the container's address.
 func (t *composeTarget) route(beside, addr string) (from, to string, err error) {
-	var c container
+	var c deployment.Container
 	if beside == "" {
 		c, err = t.serviceContainer("client")
 	} else {

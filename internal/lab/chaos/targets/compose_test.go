@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"zeph/internal/lab/chaos/engine"
 	"zeph/internal/sim/scenario"
 )
 
@@ -84,33 +83,6 @@ func TestResize(t *testing.T) {
 	f.resize("osd-1", 0)
 	if capacity("osd-1") != capacity("osd-0") {
 		t.Errorf("%+v", f.Services)
-	}
-}
-
-func TestBridgeRules(t *testing.T) {
-	at := func(daemon, public, cluster string) container {
-		c := container{daemon: daemon}
-		c.NetworkSettings.Networks = map[string]engine.Endpoint{"p_public": {IPAddress: public}, "p_cluster": {IPAddress: cluster}}
-		return c
-	}
-	all := []container{at("mon.a", "1.1", ""), at("osd.0", "1.2", "2.2"), at("osd.1", "1.3", "2.3"), at("osd.2", "", ""), at("", "1.9", "")}
-	for _, tt := range []struct {
-		f    Fault
-		want string
-	}{
-		{Fault{Daemon: "osd.0"}, "1.2>0.0.0.0/0 0.0.0.0/0>1.2 2.2>0.0.0.0/0 0.0.0.0/0>2.2"},
-		{Fault{Daemon: "osd.0", From: []string{"osd.1", "mon.a", "osd.2"}, Way: "out"}, "1.2>1.3 1.2>1.1 2.2>2.3"},
-		{Fault{Daemon: "mon.a", From: []string{"osd.0", "clients"}, Way: "in"}, "1.2>1.1 1.9>1.1"},
-		{Fault{Daemon: "osd.2"}, ""},
-	} {
-		var got []string
-		for _, r := range bridgeRules(tt.f.labCut(), all) {
-			r = strings.TrimPrefix(r, "-p tcp -s ")
-			got = append(got, strings.Replace(r, " -d ", ">", 1))
-		}
-		if s := strings.Join(got, " "); s != tt.want {
-			t.Errorf("%v: %s, want %s", tt.f, s, tt.want)
-		}
 	}
 }
 

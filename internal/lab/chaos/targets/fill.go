@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"zeph/internal/fault"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -34,13 +35,13 @@ func writeBallast(ctx context.Context, c *client.Client, s *scenario.Scenario) e
 }
 
 // capacityFor returns the capacity, in bytes, that puts an OSD at the utilization requested by f.
-func capacityFor(ctx context.Context, t Target, f Fault) (uint64, error) {
+func capacityFor(ctx context.Context, t Target, f fault.Fault) (uint64, error) {
 	c, err := t.Connect(ctx, ClientOptions{Name: "filler"})
 	if err != nil {
 		return 0, err
 	}
 	defer c.Close()
-	id, err := strconv.Atoi(strings.TrimPrefix(f.Daemon, "osd."))
+	id, err := strconv.Atoi(strings.TrimPrefix(f.Daemon(), "osd."))
 	if err != nil {
 		return 0, err
 	}
@@ -54,5 +55,5 @@ func capacityFor(ctx context.Context, t Target, f Fault) (uint64, error) {
 	if err := json.Unmarshal(answer.JSON, &stats); err != nil {
 		return 0, err
 	}
-	return stats.Used * 100_00 / uint64(max(1, f.To)), nil
+	return stats.Used * 100_00 / uint64(max(1, f.Share)), nil
 }

@@ -7,42 +7,39 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/net/cutgate"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
 )
 
 // labTarget is a Target backed by a lab: local processes, either on loopback or in separate network namespaces.
 type labTarget struct {
+	*deployment.Lab
 	opts      Options
-	directory string             // the lab's directory; if empty, it is inside opts.Folder
 	netns     bool               // each daemon runs in a network namespace: see netns.go
 	scenario  *scenario.Scenario // set by Up
 	added     atomic.Int32       // number of OSDs added after startup
-	delays    delayQueues
 	gates     labGates
 	repeaters sync.Map // maps a daemon's name to the *lab.Repeater that duplicates its messages
 	purged    sync.Map // names of OSDs that were purged
 }
 
-func openLab(o Options) (Target, error) { return &labTarget{opts: o}, nil }
-
-func (t *labTarget) dir() string { return cmp.Or(t.directory, filepath.Join(t.opts.Folder, "cluster")) }
-
-func (t *labTarget) open() (*lab.Lab, error) {
-	l, err := lab.Open(t.dir())
-	if err != nil {
-		return nil, err
-	}
-	return l.ForRun(), nil
+func newLabTarget(o Options, netns bool) *labTarget {
+	return &labTarget{Lab: &deployment.Lab{Dir: filepath.Join(o.Folder, "cluster")}, opts: o, netns: netns}
 }
 
+func openLab(o Options) (Target, error) { return newLabTarget(o, false), nil }
+
+func (t *labTarget) open() (*lab.Lab, error) { return lab.Open(t.Dir) }
+
+// Can says what this machine supports, because the lab does not exist yet.
 func (t *labTarget) Can(verb string) error {
 	if t.UsesGate(verb) {
 		return nil
@@ -63,7 +60,7 @@ func (t *labTarget) Can(verb string) error {
 func (t *labTarget) Up(ctx context.Context, s *scenario.Scenario) error {
 	t.scenario = s
 	o := lab.Options{
-		Dir: t.dir(), Mons: s.Mons, OSDs: s.OSDs, Hosts: s.Hosts, Racks: max(1, s.Racks), NoPool: true,
+		Dir: t.Dir, Mons: s.Mons, OSDs: s.OSDs, Hosts: s.Hosts, Racks: max(1, s.Racks), NoPool: true,
 		Location: func(id int) string { return LocationOf(s, id) },
 		Netns:    t.netns, Cuts: !t.netns && lab.CanCut("127.0.0.1") == nil,
 		Capacity: 4<<30 + t.opts.Stored, Timeout: 2 * time.Minute, ElectionTimeout: s.ElectionTimeout,
@@ -72,12 +69,15 @@ func (t *labTarget) Up(ctx context.Context, s *scenario.Scenario) error {
 	for _, c := range settingsOf(s) {
 		o.Config = append(o.Config, lab.Setting{Who: c[0], Name: c[1], Value: c[2]})
 	}
-	l, err := lab.Up(ctx, o)
+	if _, err := lab.Up(ctx, o); err != nil {
+		return err
+	}
+	daemons, err := t.Daemons(ctx)
 	if err != nil {
 		return err
 	}
-	if err := t.gates.check(l); err != nil {
-		return err
+	if t.CheckGates(deployment.NamesOf(daemons)) != nil {
+		t.gates.ungated = errors.New("some daemons have no gate for partitions and delays: build zeph-mon and zeph-osd again")
 	}
 	c, err := t.Connect(ctx, ClientOptions{Name: "maker"})
 	if err != nil {
@@ -93,55 +93,37 @@ func (t *labTarget) Up(ctx context.Context, s *scenario.Scenario) error {
 	return writeBallast(ctx, c, s)
 }
 
-func (t *labTarget) Do(ctx context.Context, f Fault) error {
+// Inject adds the faults that reconfigure a daemon, which only a run's own lab allows.
+func (t *labTarget) Inject(ctx context.Context, f fault.Fault) error {
 	l, err := t.open()
 	if err != nil {
 		return err
 	}
-	if t.UsesGate(f.Verb) {
-		return t.gates.do(l, f)
+	t.prepare(&f)
+	if f.IsGated() {
+		if t.gates.ungated != nil {
+			return t.gates.ungated
+		}
+		return t.gates.lease.Add(t.List(), f)
 	}
 	switch f.Verb {
-	case "kill":
-		if f.Power {
-			if err := l.Cut(ctx, f.labCut()); err != nil {
-				return err
-			}
-		}
-		fallthrough
-	case "stop", "pause", "stick", "slow":
-		return l.Inject(ctx, cutgate.Fault{Verb: f.Verb, Side: []string{f.Daemon}, Delay: f.By})
-	case "cut", "refuse", "drop", "shrink", "block":
-		return l.Cut(ctx, f.labCut())
-	case "delay":
-		q, err := l.Delay(ctx, f.labCut(), f.By)
-		if err == nil {
-			t.delays.add(f, q)
-		}
-		return err
-	case "choke":
-		q, err := l.Throttle(ctx, f.labCut(), f.Rate)
-		if err == nil {
-			t.delays.add(f, q)
-		}
-		return err
 	case "eio":
-		return l.FailCommit(ctx, f.Daemon)
+		return l.FailCommit(ctx, f.Daemon())
 	case "replace":
-		return l.Replace(ctx, f.Daemon)
+		return l.Replace(ctx, f.Daemon())
 	case "twin":
-		return l.Twin(ctx, f.Daemon)
+		return l.Twin(ctx, f.Daemon())
 	case "wall":
-		return l.SetEnv(ctx, f.Daemon, fmt.Sprint("ZEPH_WALL_SKEW=", f.By))
+		return l.SetEnv(ctx, f.Daemon(), fmt.Sprint("ZEPH_WALL_SKEW=", f.Delay))
 	case "point":
 		return t.crashAt(ctx, l, f)
 	case "leave":
-		t.purged.Store(f.Daemon, true)
+		t.purged.Store(f.Daemon(), true)
 		return nil
 	case "repeat":
-		r, err := l.Repeat(ctx, f.Daemon, repeatsPerMillion)
+		r, err := l.Repeat(ctx, f.Daemon(), repeatsPerMillion)
 		if err == nil {
-			t.repeaters.Store(f.Daemon, r)
+			t.repeaters.Store(f.Daemon(), r)
 		}
 		return err
 	case "fill":
@@ -149,11 +131,9 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 		if err != nil {
 			return err
 		}
-		return l.Resize(ctx, f.Daemon, capacity)
-	case "rot":
-		return f.rot(filepath.Join(t.dir(), f.Daemon))
+		return l.Resize(ctx, f.Daemon(), capacity)
 	}
-	return fmt.Errorf("%v: %w", f, ErrCannot)
+	return t.Lab.Inject(ctx, f)
 }
 
 // repeatsPerMillion is how many messages per million a "repeat" fault sends twice. The rate is low because each
@@ -172,11 +152,11 @@ func (t *labTarget) closeRepeater(name string) error {
 // crashAt restarts an OSD with a failpoint that crashes it when one of its PGs enters the state named by the fault. If
 // no PG enters that state within a second, crashAt kills the OSD. The returned Notice reports whether the OSD crashed
 // or was killed.
-func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
-	crashed := Notice(fmt.Sprintf("%s crashed when one of its PGs was %s", f.Daemon, f.Text))
-	err := l.SetEnv(ctx, f.Daemon, "ZEPH_FAIL="+f.Text)
+func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f fault.Fault) error {
+	crashed := Notice(fmt.Sprintf("%s crashed when one of its PGs was %s", f.Daemon(), f.Text))
+	err := l.SetEnv(ctx, f.Daemon(), "ZEPH_FAIL="+f.Text)
 	for end := time.Now().Add(time.Second); time.Now().Before(end); {
-		d, failure := t.daemon(f.Daemon)
+		d, failure := t.daemon(f.Daemon())
 		if failure != nil {
 			return failure
 		}
@@ -188,64 +168,41 @@ func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 			return err
 		}
 	}
-	killErr := l.Kill(ctx, f.Daemon)
+	killErr := l.Kill(ctx, f.Daemon())
 	if killErr != nil { // the OSD may have reached the failpoint since the last poll
-		if d, failure := t.daemon(f.Daemon); failure == nil && d.State == lab.Dead {
+		if d, failure := t.daemon(f.Daemon()); failure == nil && d.State == lab.Dead {
 			return crashed
 		}
 	}
 	if err := errors.Join(err, killErr); err != nil {
 		return err
 	}
-	return Notice(fmt.Sprintf("%s was killed: none of its PGs was %s within a second", f.Daemon, f.Text))
+	return Notice(fmt.Sprintf("%s was killed: none of its PGs was %s within a second", f.Daemon(), f.Text))
 }
 
-func (t *labTarget) Undo(ctx context.Context, f Fault) error {
-	if t.UsesGate(f.Verb) {
-		return t.gates.lease.Remove(f.String())
+func (t *labTarget) Undo(ctx context.Context, f fault.Fault) error {
+	t.prepare(&f)
+	if f.IsGated() {
+		return t.gates.lease.Remove(f)
 	}
-	l, err := t.open()
-	if err != nil {
+	l, errOpen := t.open()
+	d, err := t.daemon(f.Daemon())
+	if err := cmp.Or(errOpen, err); err != nil {
 		return err
-	}
-	if f.Power {
-		if err := l.Heal(ctx, f.labCut()); err != nil {
-			return err
-		}
-	}
-	d, err := t.daemon(f.Daemon)
-	if err != nil {
-		return err
-	}
-	under := func(what string) bool {
-		for _, u := range d.Faults {
-			if strings.HasPrefix(u, what) {
-				return true
-			}
-		}
-		return false
 	}
 	switch {
 	case f.Verb == "fill" && d.Capacity > 0:
-		return l.Resize(ctx, f.Daemon, 0)
-	case (f.Verb == "kill" || f.Verb == "stop" || f.Verb == "eio") && d.State != lab.Running && d.State != lab.Paused:
-		return l.Start(ctx, f.Daemon)
+		return l.Resize(ctx, f.Daemon(), 0)
 	case (f.Verb == "wall" || f.Verb == "point") && len(d.Env) > 0:
-		return l.SetEnv(ctx, f.Daemon)
+		return l.SetEnv(ctx, f.Daemon())
 	case f.Verb == "twin":
-		return l.EndTwin(ctx, f.Daemon)
+		return l.EndTwin(ctx, f.Daemon())
 	case f.Verb == "repeat":
-		return errors.Join(l.RemoveProxy(ctx, f.Daemon), t.closeRepeater(f.Daemon))
-	case f.Verb == "pause" && d.State == lab.Paused:
-		return l.Resume(ctx, f.Daemon)
-	case f.Verb == "cut" || f.Verb == "refuse" || f.Verb == "drop" || f.Verb == "shrink" || f.Verb == "block":
-		return l.Heal(ctx, f.labCut())
-	case f.Verb == "delay" || f.Verb == "choke":
-		return t.delays.undo(f, func(c lab.Cut) error { return l.Heal(ctx, c) })
-	case (f.Verb == "stick" || f.Verb == "slow") && under("disk"):
-		return l.Unhang(ctx, f.Daemon)
+		return errors.Join(l.RemoveProxy(ctx, f.Daemon()), t.closeRepeater(f.Daemon()))
+	case f.Verb == "eio": // the daemon has exited
+		f.Verb = fault.Kill
 	}
-	return nil
+	return t.Lab.Undo(ctx, f)
 }
 
 func (t *labTarget) daemon(name string) (*lab.Daemon, error) {
@@ -282,7 +239,7 @@ func (t *labTarget) Mend(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = errors.Join(t.gates.lease.Clear(), l.Mend(ctx), t.delays.close())
+	err = errors.Join(t.gates.lease.Clear(), t.Release(ctx))
 	t.repeaters.Range(func(name, _ any) bool { err = errors.Join(err, t.closeRepeater(name.(string))); return true })
 	if err != nil {
 		return err
@@ -291,7 +248,7 @@ func (t *labTarget) Mend(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return InParallel(daemons, func(d Daemon) error {
+	return InParallel(daemons, func(d deployment.Daemon) error {
 		now, err := t.daemon(d.Name)
 		switch {
 		case err != nil:
@@ -301,7 +258,7 @@ func (t *labTarget) Mend(ctx context.Context) error {
 		case len(now.Env) > 0:
 			return l.SetEnv(ctx, d.Name)
 		}
-		if d.State != Gone {
+		if d.State != deployment.Gone {
 			return nil
 		}
 		err = l.Start(ctx, d.Name)
@@ -321,34 +278,16 @@ func (t *labTarget) Down(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(l.Down(ctx), t.delays.close())
+	defer t.Close()
+	return l.Down(ctx)
 }
 
-func (t *labTarget) Daemons(context.Context) ([]Daemon, error) {
-	l, err := t.open()
-	if err != nil {
-		return nil, err
-	}
-	list, err := l.List()
-	if err != nil {
-		return nil, err
-	}
-	var all []Daemon
-	for i := range list {
-		d := &list[i]
-		if _, left := t.purged.Load(d.Name); left {
-			continue
-		}
-		state := Gone
-		switch d.State {
-		case lab.Running:
-			state = Running
-		case lab.Paused:
-			state = Paused
-		}
-		all = append(all, Daemon{Name: d.Name, State: state, Location: d.Location, Log: d.Log()})
-	}
-	return all, nil
+func (t *labTarget) Daemons(ctx context.Context) ([]deployment.Daemon, error) {
+	all, err := t.Lab.Daemons(ctx)
+	return slices.DeleteFunc(all, func(d deployment.Daemon) bool {
+		_, isPurged := t.purged.Load(d.Name)
+		return isPurged
+	}), err
 }
 
 func (t *labTarget) Connect(ctx context.Context, options ClientOptions) (*client.Client, error) {
@@ -363,17 +302,13 @@ func (t *labTarget) Connect(ctx context.Context, options ClientOptions) (*client
 	return dial(ctx, l.ClusterFile(), settings, options)
 }
 
-func (t *labTarget) Logs(_ context.Context, directory string) error {
-	l, err := t.open()
-	if err != nil {
-		return err
-	}
-	daemons, err := l.List() // includes OSDs that were purged
+func (t *labTarget) Logs(ctx context.Context, directory string) error {
+	daemons, err := t.Lab.Daemons(ctx) // includes OSDs that were purged
 	if err != nil {
 		return err
 	}
 	for i := range daemons {
-		text, err := os.ReadFile(daemons[i].Log())
+		text, err := os.ReadFile(daemons[i].Log)
 		if err == nil {
 			err = os.WriteFile(filepath.Join(directory, daemons[i].Name+".log"), text, 0o644)
 		}

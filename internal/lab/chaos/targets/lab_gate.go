@@ -3,8 +3,9 @@ package targets
 import (
 	"sync"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
-	"zeph/internal/lab/chaos/gate"
+	"zeph/internal/lab/deployment"
 )
 
 // Gated is a target whose daemons can make network faults themselves. Other targets use a packet filter.
@@ -18,14 +19,13 @@ type labGates struct {
 	probe            sync.Once
 	canCut, canDelay bool // with the packet filter
 
-	lease   gate.Lease
+	lease   deployment.Lease
 	ungated error // set by Up if a daemon has no gate
 }
 
 // UsesGate implements Gated.
 func (t *labTarget) UsesGate(verb string) bool {
-	isAttached := t.directory != "" // its faults last until they are undone, so a lease does not suit them
-	if !gate.Makes(verb) || t.netns || isAttached {
+	if !fault.GatesMake(verb) || t.netns {
 		return false
 	}
 	g := &t.gates
@@ -36,20 +36,7 @@ func (t *labTarget) UsesGate(verb string) bool {
 	return !g.canDelay
 }
 
-// check notes whether all daemons of a lab that has just started have a gate.
-func (g *labGates) check(l *lab.Lab) error {
-	daemons, err := l.List()
-	var names []string
-	for i := range daemons {
-		names = append(names, daemons[i].Name)
-	}
-	g.ungated = gate.CheckObeyed(l.FaultList(), names, "build zeph-mon and zeph-osd again")
-	return err
-}
-
-func (g *labGates) do(l *lab.Lab, f Fault) error {
-	if g.ungated != nil {
-		return g.ungated
-	}
-	return g.lease.Add(l.FaultList(), f.String(), gate.FaultOf(f.Daemon, f.From, f.Way, f.By))
+// prepare marks a fault as the run's, and chooses between the gates and the packet filter.
+func (t *labTarget) prepare(f *fault.Fault) {
+	f.OfRun, f.InFilter = true, f.IsNetwork() && !t.UsesGate(f.Verb)
 }

@@ -10,7 +10,7 @@ import (
 // partitioned along with the daemon.
 type netnsTarget struct{ *labTarget }
 
-func openNetns(o Options) (Target, error) { return netnsTarget{&labTarget{opts: o, netns: true}}, nil }
+func openNetns(o Options) (Target, error) { return netnsTarget{newLabTarget(o, true)}, nil }
 
 func (t netnsTarget) Can(verb string) error {
 	if err := lab.CanNetns(); err != nil {

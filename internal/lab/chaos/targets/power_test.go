@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab"
 	"zeph/internal/sim/scenario"
 	"zeph/internal/test/programs"
@@ -32,7 +33,7 @@ func TestPower(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	target := &labTarget{opts: Options{Folder: t.TempDir()}}
+	target := newLabTarget(Options{Folder: t.TempDir()}, false)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -54,13 +55,13 @@ func TestPower(t *testing.T) {
 		}
 		return err
 	}
-	dead, dark := Fault{Verb: "kill", Daemon: "osd.0"}, Fault{Verb: "kill", Daemon: "osd.0", Power: true}
-	must(target.Do(t.Context(), dead))
+	dead, dark := fault.Fault{Verb: "kill", Side: []string{"osd.0"}}, fault.Fault{Verb: "kill", Side: []string{"osd.0"}, Power: true}
+	must(target.Inject(t.Context(), dead))
 	if err := dial(time.Minute); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("connect to a killed process: %v, want a refusal", err)
 	}
 	must(target.Undo(t.Context(), dead))
-	must(target.Do(t.Context(), dark))
+	must(target.Inject(t.Context(), dark))
 	var silence net.Error
 	if err := dial(300 * time.Millisecond); !errors.As(err, &silence) || !silence.Timeout() {
 		t.Errorf("connect to a machine without power: %v, want a timeout", err)

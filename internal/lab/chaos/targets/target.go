@@ -1,7 +1,6 @@
 package targets
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/lab/deployment"
 	"zeph/internal/net/clienttransport"
 	"zeph/internal/net/messenger/zmq"
 	"zeph/internal/run/realtime"
@@ -16,32 +16,18 @@ import (
 	"zeph/pkg/client"
 )
 
-// Target is a cluster of real processes that a run injects faults into: a lab, containers, or processes in network
-// namespaces.
+// Target is a deployment that a run creates, uses and removes: a lab, containers, or processes in network namespaces.
+// Unlike a plain deployment, it also injects the faults of the gates, and marks each fault as the run's. An error of type
+// Notice from Inject means that the injection has succeeded.
 //
 // A target is tied to a directory, where it stores what it needs to find its processes again. After a crash, another
 // process can open a target for the same directory and undo everything.
-//
-// Methods may be called concurrently, except for Do and Undo on the same daemon. Undoing a kill waits until the
-// restarted daemon is ready. While it waits, it must not block other daemons from starting, because an OSD cannot
-// become ready until the monitors are.
 type Target interface {
-	// Can returns nil if this machine supports a verb, and otherwise the reason, such as missing root privileges or a
-	// missing strace. It is not called for verbs that this kind of target never supports, according to
-	// scenario.Verb.Where.
-	Can(verb string) error
+	deployment.Deployment
 
 	// Up creates the cluster that a scenario asks for, with all its daemons, settings and pools, and waits until it is
 	// healthy. OSD n is on host n modulo Hosts, and host h is in rack h modulo Racks.
 	Up(ctx context.Context, s *scenario.Scenario) error
-
-	// Do injects a fault into one daemon. An error of type Notice is informational and means that the injection
-	// succeeded.
-	Do(ctx context.Context, f Fault) error
-
-	// Undo undoes a fault: it starts a daemon that was killed or stopped, resumes a paused one, and heals the partition
-	// that was created by an identical Fault. It returns nil if the fault is no longer active.
-	Undo(ctx context.Context, f Fault) error
 
 	// Add adds an OSD and returns its name. host is a name such as "h3"; if it is empty, the OSD gets a host of its
 	// own.
@@ -54,9 +40,6 @@ type Target interface {
 	// Down undoes all faults and removes the cluster. It works after a crash, too, and does nothing if there is no
 	// cluster.
 	Down(ctx context.Context) error
-
-	// Daemons returns all daemons with their current state, monitors first.
-	Daemons(ctx context.Context) ([]Daemon, error)
 
 	// Connect connects a client. Implementations look up the monitors' addresses and call dial.
 	Connect(ctx context.Context, options ClientOptions) (*client.Client, error)
@@ -85,34 +68,6 @@ type Meter interface {
 	// Memory returns the running daemon whose peak memory use is highest, and that peak in bytes.
 	Memory() (name string, most uint64)
 }
-
-// Daemon is a monitor or OSD of a target.
-type Daemon struct {
-	Name     string `json:"name"` // such as "mon.a" or "osd.3"
-	State    State  `json:"state"`
-	Location string `json:"location,omitempty"`
-	Log      string `json:"log,omitempty"` // path of the log file, or a command that prints the log
-}
-
-// IsOSD reports whether the daemon is an OSD.
-func (d *Daemon) IsOSD() bool { return strings.HasPrefix(d.Name, "osd.") }
-
-// CompareNames orders the names of daemons: monitors before OSDs, and OSDs by number.
-func CompareNames(a, b string) int {
-	kindA, _, _ := strings.Cut(a, ".")
-	kindB, _, _ := strings.Cut(b, ".")
-	return cmp.Or(strings.Compare(kindA, kindB), len(a)-len(b), strings.Compare(a, b))
-}
-
-// State is the state of a daemon's process.
-type State string
-
-// The states of a process.
-const (
-	Running State = "running"
-	Paused  State = "paused"
-	Gone    State = "gone" // killed, stopped, or exited on its own
-)
 
 // ClientOptions configures a client created by Target.Connect.
 type ClientOptions struct {

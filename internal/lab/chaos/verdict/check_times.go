@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/record"
-	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/status"
 )
@@ -177,13 +177,16 @@ func (r *run) measureStates(isGood func(state string) bool) (share float64, gap 
 type faultGroup struct {
 	text     string
 	verb     string
-	first    targets.Fault
+	first    fault.Fault
 	isolates bool // the fault also affects clients that share a victim's network namespace
 	start    time.Duration
 	end      time.Duration // when the undo started; if none was recorded, when all faults were undone
 	undone   time.Duration // when the undo was finished
 	daemons  []string
 }
+
+// isolatingVerbs lists the faults that also affect clients in the daemon's network namespace.
+var isolatingVerbs = []string{fault.Cut, fault.Refuse, fault.Delay, fault.Drop, fault.Shrink, fault.Block}
 
 // groupWindow is the maximum time between faults in the same group.
 const groupWindow = 50 * time.Millisecond
@@ -218,8 +221,8 @@ func (r *run) faultGroups() []faultGroup {
 			over = max(end, r.Facts.Undone)
 		}
 		if n := len(all); n > 0 && all[n-1].verb == m.Fault.Verb && m.At-all[n-1].start < groupWindow {
-			all[n-1].text += ", " + m.Fault.Daemon
-			all[n-1].daemons = append(all[n-1].daemons, m.Fault.Daemon)
+			all[n-1].text += ", " + m.Fault.Daemon()
+			all[n-1].daemons = append(all[n-1].daemons, m.Fault.Daemon())
 			all[n-1].end, all[n-1].undone = max(all[n-1].end, end), max(all[n-1].undone, over)
 			continue
 		}
@@ -227,8 +230,7 @@ func (r *run) faultGroups() []faultGroup {
 		if len(f.From) > 3 {
 			f.From = []string{fmt.Sprint(len(f.From), " daemons")}
 		}
-		f.Text = ""
-		all = append(all, faultGroup{text: f.String(), verb: f.Verb, first: f, isolates: f.Power || slices.Contains(targets.NetworkVerbs, f.Verb), start: m.At, end: end, undone: over, daemons: []string{f.Daemon}})
+		all = append(all, faultGroup{text: f.Action(), verb: f.Verb, first: f, isolates: f.Power || slices.Contains(isolatingVerbs, f.Verb), start: m.At, end: end, undone: over, daemons: []string{f.Daemon()}})
 	}
 	return all
 }
@@ -355,8 +357,8 @@ func (r *run) stallBefore(at time.Duration) time.Duration {
 // down is legitimate, because the monitors may pick either side of a partition.
 func (s *faultGroup) isPeer(r *run, name string) bool {
 	for _, m := range r.Marks {
-		if m.What == "do" && m.Fault != nil && m.At >= s.start && m.At < s.start+groupWindow && slices.Contains(s.daemons, m.Fault.Daemon) {
-			if slices.Contains(targets.NetworkVerbs, m.Fault.Verb) && (len(m.Fault.From) == 0 || slices.Contains(m.Fault.From, name)) {
+		if m.What == "do" && m.Fault != nil && m.At >= s.start && m.At < s.start+groupWindow && slices.Contains(s.daemons, m.Fault.Daemon()) {
+			if slices.Contains(isolatingVerbs, m.Fault.Verb) && (len(m.Fault.From) == 0 || slices.Contains(m.Fault.From, name)) {
 				return true
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"zeph/internal/lab/chaos/record"
-	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/lab/chaos/workload"
 	"zeph/internal/sim/summary"
 )
@@ -63,7 +62,7 @@ func (r *run) unexplainedSilence(groups []faultGroup) (total time.Duration) {
 
 func (s *faultGroup) mayAffectMons() bool {
 	isMon := func(name string) bool { return strings.HasPrefix(name, "mon.") }
-	return slices.Contains(targets.NetworkVerbs, s.verb) || slices.ContainsFunc(s.daemons, isMon)
+	return slices.Contains(isolatingVerbs, s.verb) || slices.ContainsFunc(s.daemons, isMon)
 }
 
 // rateBeforeFaults returns the operations per second until the run first did something, if that took long enough.

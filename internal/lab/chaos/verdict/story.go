@@ -169,7 +169,7 @@ func describeFault(g *faultGroup, effect FaultEffect) (text string, isHealTold b
 	if len(victims) > mostDescribed {
 		who = summary.Count(len(victims), "daemon")
 	}
-	text = fmt.Sprintf(words.happened, who, were, g.first.By)
+	text = fmt.Sprintf(words.happened, who, were, g.first.Delay)
 	noticed := summary.Seconds(time.Duration(effect.Detect))
 	switch {
 	case effect.Detect < 0:

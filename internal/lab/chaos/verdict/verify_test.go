@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/fault"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
 	"zeph/internal/lab/chaos/workload"
@@ -309,8 +310,8 @@ func TestDetectionCountsForLastFault(t *testing.T) {
 	s := time.Second
 	r := &run{
 		Marks: []record.Mark{
-			{What: "do", N: 1, At: 1 * s, Fault: &targets.Fault{Verb: "delay", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 2 * s},
-			{What: "do", N: 2, At: 4 * s, Fault: &targets.Fault{Verb: "kill", Daemon: "osd.1"}}, {What: "undo", N: 2, At: 6 * s},
+			{What: "do", N: 1, At: 1 * s, Fault: &fault.Fault{Verb: "delay", Side: []string{"osd.1"}}}, {What: "undo", N: 1, At: 2 * s},
+			{What: "do", N: 2, At: 4 * s, Fault: &fault.Fault{Verb: "kill", Side: []string{"osd.1"}}}, {What: "undo", N: 2, At: 6 * s},
 		},
 		Samples: []record.Sample{{Up: []int{0, 1}}, {At: 5 * s, Up: []int{0}}, {At: 7 * s, Up: []int{0, 1}}},
 	}
@@ -327,7 +328,7 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 	s := time.Second
 	r := &run{
 		Facts: record.Facts{FaultsEnd: 20 * s, Beside: map[string]string{"r0": "osd.1"}},
-		Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "cut", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 12 * s}},
+		Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &fault.Fault{Verb: "cut", Side: []string{"osd.1"}}}, {What: "undo", N: 1, At: 12 * s}},
 		Ops: []record.Op{
 			// Only the first of these operations overlaps the partition.
 			{Client: "r0.1.0", Begin: 5 * s, End: 13 * s}, {Client: "r0.1.1", Begin: 14 * s, End: 16 * s},
@@ -356,7 +357,7 @@ func TestTimeoutIsNoAnswer(t *testing.T) {
 		{[]string{"unknown", "missing"}, Wait(3 * s), `"serve_ns":3000000000`},
 		{nil, 0, `"serve_ns":0`},
 	} {
-		r := &run{Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "kill", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 12 * s}}}
+		r := &run{Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &fault.Fault{Verb: "kill", Side: []string{"osd.1"}}}, {What: "undo", N: 1, At: 12 * s}}}
 		for i, outcome := range c.outcomes {
 			r.Ops = append(r.Ops, record.Op{Begin: 4 * s, End: time.Duration(14-7*i) * s, Outcome: outcome})
 		}
@@ -462,7 +463,7 @@ func TestReportNamesImage(t *testing.T) {
 func TestEveryWaitCounts(t *testing.T) {
 	t.Parallel()
 	const s, wait = time.Second, 870 * time.Millisecond
-	kill := []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "kill", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 30 * s}}
+	kill := []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &fault.Fault{Verb: "kill", Side: []string{"osd.1"}}}, {What: "undo", N: 1, At: 30 * s}}
 	for _, c := range []struct {
 		name    string
 		marks   []record.Mark

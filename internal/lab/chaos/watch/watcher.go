@@ -10,6 +10,7 @@ import (
 	"zeph/internal/lab"
 	"zeph/internal/lab/chaos/record"
 	"zeph/internal/lab/chaos/targets"
+	"zeph/internal/lab/deployment"
 	"zeph/internal/sim/scenario"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -235,7 +236,7 @@ func (w *Watcher) notRunning(ctx context.Context) map[string]bool {
 	}
 	all := map[string]bool{}
 	for i := range daemons {
-		all[daemons[i].Name] = daemons[i].State != targets.Running
+		all[daemons[i].Name] = daemons[i].State != deployment.Running
 	}
 	return all
 }

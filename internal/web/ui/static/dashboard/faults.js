@@ -90,7 +90,7 @@ function networkFaultsOf(frame, target) {
 
 /**
  * enclosing returns the smallest side of a fault that has all of a target's daemons, such as the partitioned host of an
- * OSD. The whole side is healed, because a scenario cannot heal a part of it.
+ * OSD. The button heals that whole side.
  * @param {Frame} frame
  * @param {string[][]} sides
  * @param {Target} target

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package cutgate
-
-// isMissing reports whether a file is known not to exist. This system has no cheaper test than reading it.
-func isMissing(string) bool { return false }
