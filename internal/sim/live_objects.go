@@ -103,8 +103,8 @@ func (p *LivePool) Get(name string) (data []byte, err error) {
 	return data, err
 }
 
-// List iterates over the objects in hash order, starting after the given name unless it is empty. An error ends the
-// sequence.
+// List iterates over the objects in hash order, starting after the given name unless it is empty. It yields a
+// browse.BlockedPG in place of the objects that cannot be read.
 func (p *LivePool) List(after string) iter.Seq2[browse.StoredObject, error] {
 	return func(yield func(browse.StoredObject, error) bool) {
 		from := store.Key{Pool: p.Pool.ID}
@@ -112,15 +112,14 @@ func (p *LivePool) List(after string) iter.Seq2[browse.StoredObject, error] {
 			from = p.key(after).Next()
 		}
 		for from.Pool == p.Pool.ID {
+			blocked := browse.BlockedPG(p.Pool.PGOf(from.Hash).String())
 			keys, next, err := p.keysFrom(from)
-			if err != nil {
-				yield(browse.StoredObject{}, err)
+			if err != nil && !yield(browse.StoredObject{}, blocked) {
 				return
 			}
 			for _, key := range keys {
 				switch o, err := p.Stat(key.Name); {
-				case err != nil:
-					yield(browse.StoredObject{}, err)
+				case err != nil && !yield(browse.StoredObject{}, blocked):
 					return
 				case o != nil && !yield(*o, nil):
 					return

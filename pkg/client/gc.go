@@ -72,7 +72,7 @@ type sweep struct {
 // listChunks scans the pool, grouping chunks by the put that wrote them (their generation) and collecting zero-length
 // records.
 func (g *sweep) listChunks(ctx context.Context) error {
-	for page, err := range g.p.listPages(ctx, &wire.List{All: true}, "") {
+	for page, err := range g.p.listPages(ctx, &wire.List{All: true}, &ListOptions{}) {
 		if err != nil {
 			return err
 		}
@@ -249,7 +249,7 @@ func (g *sweep) clear(ctx context.Context) error {
 		return nil
 	}
 	team := newTeam(ctx, 2*g.p.c.cfg.Parallel)
-	for page, err := range g.p.listPages(ctx, &wire.List{All: true}, "") {
+	for page, err := range g.p.listPages(ctx, &wire.List{All: true}, &ListOptions{}) {
 		if err != nil {
 			team.wait()
 			return err

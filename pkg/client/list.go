@@ -10,6 +10,7 @@ import (
 
 	"zeph/internal/core"
 	"zeph/internal/core/objecter"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -23,6 +24,10 @@ type ListOptions struct {
 
 	AllNamespaces bool // list every namespace and set Info.Namespace; After must be empty
 	OmapBytes     bool // set Info.OmapBytes
+
+	// If not nil, SkipPG is called before each request to a PG, and the rest of that PG is left out if it returns true.
+	// Otherwise, a listing waits for a PG that is not active.
+	SkipPG func(osdmap.PGID) bool
 }
 
 // List iterates over the objects in the pool's namespace, in hash order. It reads one page at a time, so objects that
@@ -49,7 +54,7 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 			what.Max = uint32(min(max(opt.Limit, 0), store.MaxPage))
 		}
 		left := opt.Limit
-		for page, err := range p.listPages(ctx, what, opt.After) {
+		for page, err := range p.listPages(ctx, what, &opt) {
 			var infos []listedInfo
 			if err == nil {
 				infos, err = p.infosOf(ctx, page, &opt)
@@ -70,16 +75,27 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 	}
 }
 
-// listPages iterates over the pool's objects one page at a time. If after is not empty, the listing starts after that
-// name.
-func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter.Seq2[[]wire.Listed, error] {
+// listPages iterates over the pool's objects one page at a time. Of the options, it uses After and SkipPG.
+func (p Pool) listPages(ctx context.Context, what *wire.List, opt *ListOptions) iter.Seq2[[]wire.Listed, error] {
 	return func(yield func([]wire.Listed, error) bool) {
-		from, err := p.cursorAfter(ctx, what.Namespace, after)
+		from, err := p.cursorAfter(ctx, what.Namespace, opt.After)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
 		for more := true; more; {
+			if opt.SkipPG != nil {
+				_, pool, err := p.inMap(ctx, MapOptions{})
+				if err != nil {
+					yield(nil, p.wrap("list", "", err))
+					return
+				}
+				if pg := pool.PGOf(from.Hash); opt.SkipPG(pg) {
+					_, next := store.SpanOf(pg, pool.PGNum).Bounds()
+					from, more = wire.Cursor{Hash: next.Hash}, next.Pool == pg.Pool
+					continue
+				}
+			}
 			d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
 				return objecter.ListPool{Token: tok, Pool: objecter.Pool{ID: p.id, Name: p.name}, Snap: p.snap,
 					Namespace: what.Namespace, All: what.All, From: from, Max: what.Max, Omap: what.Omap,

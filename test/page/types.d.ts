@@ -271,6 +271,7 @@ interface Listing {
   more: boolean
   last?: string
   trouble?: string
+  blocked?: string[]
 }
 
 interface LogLine {

@@ -2,7 +2,9 @@
 package browse
 
 import (
+	"errors"
 	"iter"
+	"slices"
 	"strings"
 )
 
@@ -22,7 +24,13 @@ type Listing struct {
 	More    bool           `json:"more"`              // the end of the pool was not reached
 	Last    string         `json:"last,omitempty"`    // the last name examined, after which the next page starts
 	Trouble string         `json:"trouble,omitempty"` // the error that ended the page early, if any
+	Blocked []string       `json:"blocked,omitempty"` // the PGs in this page's range whose objects are missing from it
 }
+
+// BlockedPG is the error with which a listing reports a PG that it has skipped, because it does not serve clients.
+type BlockedPG string
+
+func (pg BlockedPG) Error() string { return "pg " + string(pg) + " is not serving clients" }
 
 // These limits make the cost of a page independent of the size of the pool.
 const (
@@ -38,12 +46,18 @@ func Needs(match string) int {
 	return maxScan + 1
 }
 
-// Page returns the first page of objects whose names contain match, ignoring case. An error ends the page, but does not
-// discard the objects found so far.
+// Page returns the first page of objects whose names contain match, ignoring case. Any error but BlockedPG ends the page,
+// but does not discard the objects found so far.
 func Page(objects iter.Seq2[StoredObject, error], match string) *Listing {
 	l := &Listing{Objects: []StoredObject{}}
 	match = strings.ToLower(match)
 	for o, err := range objects {
+		if pg, ok := errors.AsType[BlockedPG](err); ok {
+			if !slices.Contains(l.Blocked, string(pg)) {
+				l.Blocked = append(l.Blocked, string(pg))
+			}
+			continue
+		}
 		if err != nil {
 			l.Trouble = err.Error()
 		}

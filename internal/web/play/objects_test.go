@@ -56,10 +56,13 @@ func TestObjects(t *testing.T) {
 	}
 	ask[any](t, &e, "do", scenario.Step{Do: "kill", OSD: []string{"1"}})
 	pass(5_000_000)
-	for _, call := range []string{`["get","p",{"object":"large"}]`, `["stat","p",{"object":"none"}]`, `["list","p",{}]`} {
+	for _, call := range []string{`["get","p",{"object":"large"}]`, `["stat","p",{"object":"none"}]`} {
 		if got := string(e.Call("objects", []byte(call))); !strings.Contains(got, "is not serving clients") {
 			t.Errorf("with one replica, %s returns %.200s", call, got)
 		}
+	}
+	if page := ask[browse.Listing](t, &e, "objects", "list", "p", nil); len(page.Blocked) != 4 || page.More {
+		t.Errorf("with one replica, the listing is %+v, want four blocked PGs", page)
 	}
 	if report := ask[sim.Report](t, &e, "finish"); !report.OK {
 		t.Errorf("violations: %v", report.Violations)

@@ -336,6 +336,25 @@ func (f *feed) current(who role) ([]byte, error) {
 	return json.Marshal(&frame)
 }
 
+// blockedPGs returns the set of PGs that are known not to serve clients. It is empty unless there is a recent frame.
+func (f *feed) blockedPGs(now time.Time) map[string]bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	blocked := make(map[string]bool)
+	if f.newest == nil || f.newest.PGs == nil || now.Sub(time.UnixMilli(f.newest.TimeMS)) > gapAlone {
+		return blocked
+	}
+	for _, pg := range f.newest.Unnoticed {
+		blocked[pg] = true
+	}
+	for i := range f.newest.PGs.PGs {
+		if pg := &f.newest.PGs.PGs[i]; pg.State != "unknown" && !status.Serves(pg.State) {
+			blocked[pg.PG] = true
+		}
+	}
+	return blocked
+}
+
 // withLog returns the parts of a JSON-encoded frame with log lines added.
 func withLog(frame []byte, lines []status.LogLine) ([][]byte, error) {
 	if len(lines) == 0 {

@@ -61,7 +61,7 @@ type objectOp struct {
 var ofObject = []string{"pool", "object"}
 
 var objectOps = map[string]objectOp{
-	"list":  {[]string{"pool", "after", "match"}, askTimeout, false, inPoolLine, listObjects},
+	"list":  {[]string{"pool", "after", "match"}, objectTime, false, inPoolLine, listObjects},
 	"stat":  {ofObject, objectTime, true, inOneLine, statObject},
 	"trace": {ofObject, objectTime, true, inOneLine, traceObject},
 	"put":   {[]string{"pool", "object", "if_absent", "if_version"}, uploadTime, true, asUpload, putObject},
@@ -208,22 +208,6 @@ func placeObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) 
 
 func storedObject(info client.Info) browse.StoredObject {
 	return browse.StoredObject{Name: info.Name, Size: info.Size, Version: info.Version.String(), Striped: info.Striped}
-}
-
-func listObjects(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
-	match := q.args.Get("match")
-	return browse.Page(func(yield func(browse.StoredObject, error) bool) {
-		for info, err := range q.pool.List(ctx, client.ListOptions{After: q.args.Get("after"), Limit: browse.Needs(match)}) {
-			o := storedObject(info)
-			// Report a corrupt record as part of the listing instead of failing the whole request.
-			if err != nil && info.Name != "" {
-				o.Corrupt, err = true, nil
-			}
-			if !yield(o, err) {
-				return
-			}
-		}
-	}, match), nil
 }
 
 func statObject(_ context.Context, _ *Server, q *objectRequest) (any, error) {
