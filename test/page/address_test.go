@@ -20,6 +20,7 @@ func TestWrongAddress(t *testing.T) {
 	}{
 		{server.URL + "#lesson=nonsense&seed=abc&t=-4&show=more", []string{"no lesson nonsense; showing first-object", "seed=abc", "t=-4", "show=more"}},
 		{recording + "#t=soon&osd=77&pg=9.9&mon=z", []string{"t=soon", "osd.77", "PG 9.9", "mon.z"}},
+		{recording + "#osd=3&pg=1.0&theme=pink&seed=2&gp=1.1", []string{"also names osd.3", "theme=pink", "seed, which works only", "unknown parameter gp"}},
 		{recording + "#t=0&osd=3", nil},
 		{server.URL + "#lesson=kill-two-of-three&seed=2&t=1.5", nil},
 	} {
@@ -42,6 +43,19 @@ func TestWrongAddress(t *testing.T) {
 			}
 		})
 	}
+}
+
+// linksOnLab opens the owner's link with each parameter that selects something, and with one for the simulator.
+func linksOnLab(t *testing.T, l *lab) {
+	p := newTab(t, 1366, 768)
+	p.open(l.link() + "&pg=1.5")
+	p.says("#selection h2", "^PG 1.5")
+	p.paste(l.link() + "&osd=2")
+	p.says("#selection h2", "^osd.2")
+	p.paste(l.page + "/#mon=b")
+	p.says("#selection h2", "^mon.b")
+	p.paste(l.page + "/#pg=9.9&lesson=one-pg")
+	p.says(".notice", "lesson, which works only in the simulator.*no PG 9.9")
 }
 
 // TestLinkToALaterMoment opens a link to a point in time that the simulator takes a long time to reach. The web UI must

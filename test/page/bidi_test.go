@@ -126,6 +126,7 @@ func (f *firefox) open(address string) {
 	f.t.Helper()
 	f.call("browsingContext.navigate", object{"context": f.tab, "url": address, "wait": "complete"}, nil)
 	f.wait(`document.querySelector('#verdict h1:not(.waiting)')`)
+	f.wait(ownTapClock)
 }
 
 // wait waits until a JavaScript expression is true. If its value is an element, it returns a reference to it.

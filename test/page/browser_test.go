@@ -86,7 +86,7 @@ func newTab(t *testing.T, width, height int64) *tab {
 	if err := chromedp.Do(ctx); err != nil { // the tab's lifetime is tied to the context of the first chromedp call
 		t.Fatal(err)
 	}
-	p.do(chromedp.EmulateViewport(width, height), chromedp.Func(p.listen), beforeEachPage(defineMatching))
+	p.do(chromedp.EmulateViewport(width, height), chromedp.Func(p.listen), beforeEachPage(defineMatching), beforeEachPage(ownTapClock))
 	return p
 }
 

@@ -22,12 +22,9 @@ func inSight(element string) string {
 // tap clicks a button of the lesson or its story where it is on the screen, so it fails if the student would have to look for it.
 func (p *tab) tap(label string) {
 	p.t.Helper()
-	p.wait(inSight(button(":is(#lesson, .pg-story)", label)) + " && " + takesTaps)
+	p.wait(inSight(button(":is(#lesson, .pg-story)", label)))
 	p.do(chromedp.MouseClickXY(p.middle(button(":is(#lesson, .pg-story)", label))))
 }
-
-// takesTaps is a JavaScript expression that is true once the next tap cannot be the end of a double tap.
-const takesTaps = `!document.querySelector('.pg-story [aria-disabled]')`
 
 // pick opens a lesson from the menu.
 func (p *tab) pick(lesson string) {

@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -106,6 +107,43 @@ workload: {writers: 1, think: 500ms}
 steps: [{at: 500ms, do: stop, osd: [1, 2]}]`, "t=2")
 	p.search("reg")
 	p.says("#found", "the search is incomplete. Pool sim: ")
+}
+
+func TestSearchInSeveralPools(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 3, pools: [{name: one, pg_num: 2}, {name: two, pg_num: 2}, {name: h1, pg_num: 1}]}
+workload: {writers: 0, readers: 0}
+steps:
+  - {at: 100ms, do: put, pool: one, object: notes, value: a}
+  - {at: 200ms, do: put, pool: two, object: notes, value: bb}`, "t=1")
+	p.search("notes")
+	p.says("#found", `2 places.*\s+pool one\s+pool two`)
+	p.contains("#objects .exists", "1 B")
+	p.picture("two-pools")
+	p.click("#found button:last-child")
+	p.contains("#objects .exists", "2 B")
+	p.search("ote")
+	p.says("#found", `2 places.*\s+pool one\s+pool two`)
+	p.search("h1")
+	p.says("#found", `2 places.*\s+host h1\s+pool h1`)
+}
+
+func TestBrowseWithBlockedPGs(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 5, pg_num: 8}
+data: {objects: 40, size: 4KiB}
+workload: {writers: 0, readers: 0}
+steps: [{at: 500ms, do: stop, osd: [1, 2]}]`, "t=3")
+	p.push("#browse")
+	p.says("#objects .refusal", `The list is incomplete: PGs? 1\.\d.* blocked`)
+	p.picture("blocked")
+	named := regexp.MustCompile(`1\.\d`).FindAllString(p.text("#objects .refusal"), -1)
+	if n := eval[int](p, `matching('#objects .rows li').length`); n < 3*(8-len(named)) || n >= 40 {
+		t.Errorf("%d of 40 objects are listed, while the PGs %q are blocked", n, named)
+	}
+	if pages := p.text("#objects .pages"); pages != "" {
+		t.Errorf("one page has all objects, but the list says %q", pages)
+	}
 }
 
 // TestSearchOnALab looks for part of a name that is beyond the objects that one listing examines.

@@ -76,6 +76,8 @@ func TestLab(t *testing.T) {
 	t.Run("objects", func(t *testing.T) { objectsOnLab(t, l) })
 	t.Run("racing uploads", func(t *testing.T) { racingUploadsOnLab(t, l) })
 	t.Run("failed uploads", func(t *testing.T) { failedUploadsOnLab(t, l) })
+	t.Run("uncertain uploads", func(t *testing.T) { uncertainUploadsOnLab(t, l) })
+	t.Run("links", func(t *testing.T) { linksOnLab(t, l) })
 	t.Run("past", func(t *testing.T) { pastOnLab(t, l) })
 	t.Run("replay", func(t *testing.T) { replayOfLab(t, l) })
 	t.Run("copied advice", func(t *testing.T) { copiedAdviceOnLab(t, l) })

@@ -189,9 +189,9 @@ func objectsOnLab(t *testing.T, l *lab) {
 	})`)
 	p.wait(`document.querySelectorAll('.transfers .done').length === 2`)
 	p.search("many")
-	p.contains("#objects .pages", "Page 1, in hash order: 100 matches")
+	p.contains("#objects .pages:has(.next-page)", "Page 1, in hash order: 100 matches")
 	p.push("#objects .next-page")
-	p.contains("#objects .pages", "Page 2, in hash order: 1 match")
+	p.contains("#objects .pages:has(.next-page)", "Page 2, in hash order: 1 match")
 	p.push("#objects .rows .open")
 	p.push(".write h3 button") // measures the write's latency again
 	p.wait(`document.querySelector('.write svg')`)

@@ -71,3 +71,27 @@ func TestOpeningShowsThePastAsThePast(t *testing.T) {
 		t.Errorf("painted: %v of the strip where the state is known, and %v in the gap", known, unknown)
 	}
 }
+
+// TestPausedMomentStays pauses at each of a few moments in turn, until they have been thinned out and have expired.
+func TestPausedMomentStays(t *testing.T) {
+	p := newTab(t, 1366, 768)
+	p.do(chromedp.Navigate(serveSimulator(t).URL + "/why.html")) // any page from which the modules can be imported
+	frame, err := json.Marshal(model{osds: 3, pgs: 1}.frame(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	flaws := eval[[]string](p, `import('./shared/page.js').then(({ Page }) => [5, 6, 7, 8].flatMap(paused => {
+		const page = new Page({ kind: 'lab' }, {}, () => {})
+		page.history.keep = 100_000
+		for (let second = 0; second < 300; second++) {
+			page.playing = second <= paused
+			page.add({ ...`+string(frame)+`, time_ms: 1000 * second })
+			if (second > paused && page.moment.time !== 1000 * paused) return 'second ' + paused + ' is left at second ' + second
+		}
+		const { moments } = page.history
+		return moments[1].time >= 199_000 && moments[1].frame.gap ? [] : 'the expired moments are not a gap'
+	}))`)
+	if len(flaws) > 0 {
+		t.Errorf("%q", flaws)
+	}
+}

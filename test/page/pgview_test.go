@@ -39,7 +39,7 @@ func (p *tab) takeView() {
 func (p *tab) enter(selector string) {
 	p.t.Helper()
 	element := fmt.Sprintf(`document.querySelector(%q)`, selector)
-	p.wait(element + " && " + takesTaps)
+	p.wait(element)
 	eval[any](p, element+".focus()")
 	p.press(kb.Enter)
 }

@@ -22,6 +22,12 @@ func (p *tab) hasRole(mon, role string) {
 	p.wait(fmt.Sprintf(`document.querySelector(%q)?.dataset.role === %q`, monCard(mon), role))
 }
 
+// isDrawnAs waits until the diagram shows why a monitor does not reply.
+func (p *tab) isDrawnAs(mon, state string) {
+	p.t.Helper()
+	p.wait(fmt.Sprintf(`matching('.raft-stage .node').some(node => /^mon.%s.*%s/.test(node.textContent))`, mon, state))
+}
+
 // leaderOtherThan waits until the Raft view shows another monitor as the leader, and returns that one.
 func (p *tab) leaderOtherThan(mon string) string {
 	p.t.Helper()
@@ -179,6 +185,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	p.push(`.raft-terms [title$=won]`)
 	// If both followers time out at once, they split the votes, and the term that one of them wins starts with a retry.
 	p.says(".raft-steps", "(times out|tries again)[^]*grants mon.. its vote[^]*is the leader of term")
+	p.isDrawnAs(old, "paused")
 	p.pictures("paused")
 	act(old, "Resume", "is running again")
 	p.hasRole(old, "follower")
@@ -195,6 +202,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	p.says(".raft-steps", "gets no pre-vote from mon.b")
 	p.says(".raft-steps", `tries again \(\d+ times\)`)
 	p.wait(button(monCard("c"), "Start"))
+	p.isDrawnAs("b", "dead")
 	p.pictures("minority")
 	p.exported("do: kill, on: mon.c")
 	if eval[bool](p, `[document.documentElement, ...matching('.raft-now', '.raft-past')].some(e => e.scrollHeight > e.clientHeight || e.scrollWidth > e.clientWidth)`) {
@@ -205,6 +213,7 @@ func raftOnLab(t *testing.T, l *lab) {
 	p.do(chromedp.EmulateViewport(390, 844))
 	p.open(l.serveAsCluster(t) + "#raft")
 	p.says(monCard("a"), "candidate")
+	p.isDrawnAs("b", "no reply")
 	p.picture("phone")
 	if n := eval[int](p, `document.querySelectorAll('.raft-mons button').length`); n != 0 {
 		t.Errorf("a read-only web UI has %d buttons", n)

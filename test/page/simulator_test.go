@@ -55,8 +55,13 @@ func TestSimulatorStops(t *testing.T) {
 	server := serveSimulator(t)
 	p := newTab(t, 1440, 900)
 	p.open(server.URL + "#lesson=lose-an-osd&show=all&play=1")
+	story := newTab(t, 1440, 900)
+	story.follow(server.URL + "#lesson=one-write")
+	story.atChapter("1 of 8")
 	server.Close()
-	p.says("#outcome.error", "^The simulator failed: ")
+	story.tap("Continue")
+	story.says(".pg-notice", "^The server does not respond; if it has stopped, start it and reload")
+	p.says("#outcome.error", "^The simulator failed: the server does not respond")
 	p.wait(`document.querySelector('.play').ariaLabel === 'play'`)
 	for _, control := range []string{`document.querySelector('[data-osd="3"] .name')`,
 		button("header", "copy as scenario"), button("header", "end and check run"), button("header", "restart lesson")} {

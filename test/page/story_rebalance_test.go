@@ -12,11 +12,10 @@ import (
 // TestStoryOfRebalancing checks the story's pictures, its numbers, and the commands that it ends with.
 func TestStoryOfRebalancing(t *testing.T) {
 	p := openBoard(t, "add-a-host")
-	for seed := 1; seed <= max(1, *storySeeds); seed++ {
+	// With the first of these seeds, an unusually large part of the data moves.
+	for seed := 5; seed < 5+max(1, *storySeeds); seed++ {
 		t.Logf("seed %d", seed)
-		if seed > 1 {
-			p.retell("add-a-host", seed, 3)
-		}
+		p.retell("add-a-host", seed, 3)
 		chapters := eval[[]told](p, tellAll)
 		checkPictures(t, chapters, []string{
 			`h3 will join`,
@@ -39,9 +38,26 @@ func TestStoryOfRebalancing(t *testing.T) {
 		}
 		checkCosts(p, chapters[6].Picture)
 		checkSideMoves(t, chapters[5])
+		checkAnswer(t, chapters[5])
 	}
 	checkCommands(p)
 	p.checkBoard()
+}
+
+// checkAnswer compares the answer to the prediction with the number above it.
+func checkAnswer(t *testing.T, chapter told) {
+	t.Helper()
+	var moved int
+	if _, err := fmt.Sscanf(chapter.Text, "%d%% of the data has moved", &moved); err != nil {
+		t.Fatalf("%q: %v", chapter.Text, err)
+	}
+	want := "Some, but less than half."
+	if moved >= 50 {
+		want = "Half or more."
+	}
+	if !strings.HasSuffix(chapter.Answer, want) {
+		t.Errorf("%d%% has moved, but the story says %q", moved, chapter.Answer)
+	}
 }
 
 // checkSideMoves checks that the caption counts the picture's moves between old OSDs, and that each of them stays on its

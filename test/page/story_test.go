@@ -90,6 +90,7 @@ func TestStoryOfFailover(t *testing.T) {
 // told is what a chapter says, and the state of the run at its stop.
 type told struct {
 	Text     string
+	Answer   string // to the prediction, if the chapter settles it
 	US       int64
 	Logs     string
 	Picture  string   // the words on the stage and in the figure, with those for screen readers
@@ -113,6 +114,7 @@ const tellAll = `(async () => {
 		all.push({
 			picture: [scene.innerText, ...labels, ...reasons].join('; ').replace(/\s+/g, ' '),
 			cuts: scene.querySelectorAll('.pg-barrier.cut').length,
+			answer: document.querySelector('.answer')?.innerText ?? '',
 			isStill: !teller.chapter.until && !teller.chapter.lingers,
 			text: document.querySelector('.pg-text').innerText, us: view.us, logs: ` + logs + `,
 			messages: [...document.querySelectorAll('.pg-message.told, .pg-parcel')].map(m => m.ariaLabel ?? 'parcel'), wants: !!teller.chapter.messages,
@@ -326,42 +328,6 @@ func TestStoryFits(t *testing.T) {
 	}
 	p.enter("#show-all")
 	p.wait(`document.querySelector('#pg-write')`)
-}
-
-// TestDoubleTap taps whatever replaces Continue. The timer that ends a double tap is held, so the machine's speed does
-// not matter.
-func TestDoubleTap(t *testing.T) {
-	p := newTab(t, 390, 740)
-	p.follow(serveSimulator(t).URL + "#lesson=one-write")
-	eval[any](p, `{
-		const original = setTimeout
-		window.setTimeout = (wake, ms) => ms === 500 ? void (window.endTap = wake) : original(wake, ms)
-	} null`)
-	tapAll := func(isNext, appears string) {
-		t.Helper()
-		eval[any](p, `(async ({ teller }) => {
-			while (!(`+isNext+`)) await (teller.isAsking ? teller.predict(0) : teller.proceed())
-		})(view)`)
-		p.push("#story-continue")
-		p.wait(`document.querySelector('` + appears + `')`)
-		eval[any](p, `matching('.pg-story button:not(.term, .pg-buttons #story-back)').forEach(b => b.click())`)
-	}
-	tapAll(`teller.story.chapters[teller.at + 1].prediction === 'asks'`, ".waiting .options")
-	if !eval[bool](p, `view.teller.isAsking`) {
-		t.Fatal("a double tap has left the question")
-	}
-	p.pictures("question")
-	eval[any](p, `endTap()`)
-	p.tap("I don’t know")
-	p.wait(`view.teller.guess === -1 && view.teller.isWaiting`)
-
-	tapAll(`teller.isLast`, ".pg-story.closing")
-	if !eval[bool](p, `location.hash.includes('one-write') && !view.page.showsAll`) {
-		t.Fatal("a double tap has left the conclusion")
-	}
-	eval[any](p, `endTap()`)
-	p.tap("Next lesson")
-	p.wait(`!location.hash.includes('one-write')`)
 }
 
 // TestContinueShowsThatItWorks holds the server's replies back after Continue has been pressed.

@@ -1,13 +1,19 @@
 package page
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
 )
 
 // holdNextPut delays the tab's next upload until releasePut, after the web UI has checked the name.
@@ -130,12 +136,12 @@ func failedUploadsOnLab(t *testing.T, l *lab) {
 	p := newTab(t, 390, 844)
 	p.open(l.link())
 	const warns = `!dispatchEvent(new Event('beforeunload', { cancelable: true }))`
-	line := func(n int) string { return fmt.Sprintf(".transfers li:nth-child(%d)", n) }
+	line := func(n int) string { return fmt.Sprintf(".transfers li:nth-child(%d)", n) } // failed ones come first
 	// Like requests for a PG that is not active, these wait until they are aborted.
 	eval[any](p, `{
 		window.send = fetch
 		window.fetch = (address, how) => {
-			if (address.includes('put?') && address.includes('=lost')) return Promise.reject(new TypeError('the connection is lost'))
+			if (address.includes('put?') && address.includes('=lost')) return Promise.reject(new TypeError('Failed to fetch'))
 			if (!address.includes('=stuck')) return send(address, how)
 			return new Promise((_, reject) => { how.signal.onabort = () => reject(how.signal.reason) })
 		}
@@ -148,9 +154,9 @@ func failedUploadsOnLab(t *testing.T, l *lab) {
 		t.Error("a reload would drop the uploads without a warning")
 	}
 	p.push(line(2) + " .cancel")
-	p.contains(line(2), "Not stored: it was canceled")
+	p.contains(line(1), "queued Not stored: it was canceled")
 	p.pictures("uploads")
-	p.push(line(1) + " .cancel")
+	p.push(line(2) + " .cancel")
 	p.contains(line(4), "Stored")
 	if eval[bool](p, warns) {
 		t.Error("a reload warns, although no upload is in progress")
@@ -161,7 +167,7 @@ func failedUploadsOnLab(t *testing.T, l *lab) {
 	p.push("#browse")
 	p.wait(`document.querySelectorAll('.transfers li').length === 3`)
 	p.contains(line(1), "Not stored: it was canceled")
-	p.contains(line(3), "May or may not be stored: the connection is lost")
+	p.contains(line(3), "May or may not be stored: the server does not respond")
 	p.pictures("failed-uploads")
 	p.checkAccessibility("failed uploads")
 
@@ -174,6 +180,98 @@ func failedUploadsOnLab(t *testing.T, l *lab) {
 		if got := l.zeph("--cluster", l.clusterFile(), "cat", "demo/"+name); got != name {
 			t.Errorf("%s holds %q", name, got)
 		}
+	}
+}
+
+// uncertainUploadsOnLab loses the replies to two uploads that replace an object. Their retries must find out what the
+// object is, and say nothing else before that.
+func uncertainUploadsOnLab(t *testing.T, l *lab) {
+	p := newTab(t, 1366, 768)
+	p.open(l.link())
+	put := func(content string) {
+		t.Helper()
+		if code := l.post(l.token, "/api/objects/put?pool=demo&object=report", strings.NewReader(content)); code != http.StatusOK {
+			t.Fatalf("put: status %d", code)
+		}
+	}
+	eval[any](p, `{
+		const send = fetch
+		window.fetch = async (address, how) => {
+			const response = await send(address, how)
+			if (window.lost?.test(address)) throw new TypeError('Failed to fetch')
+			return response
+		}
+	} null`)
+	replaceWith := func(content string) {
+		t.Helper()
+		p.drop("report", quoted(content))
+		eval[any](p, `void (window.lost = /put/)`)
+		p.push(".transfers .replace")
+		p.contains(".transfers .failed", "May or may not be stored")
+	}
+	retry := func(lost, want string) {
+		t.Helper()
+		eval[any](p, `void (window.lost = `+lost+`)`)
+		p.push(".transfers .retry")
+		p.wait(`!document.querySelector('.transfers .busy')`)
+		if got := p.text("#objects"); !regexp.MustCompile(want).MatchString(got) {
+			t.Fatalf("after a retry without replies to %s, the web UI says %q, want %s", lost, got, want)
+		}
+	}
+	put("old")
+	replaceWith("new one")
+	retry("/stat/", "May or may not be stored")
+	retry("/get/", "May or may not be stored")
+	retry("null", `‹ pool demo\s+report`) // an upload that is stored opens its object
+	p.contains("#objects .exists", "7 B")
+
+	replaceWith("ours")
+	put("else")
+	retry("null", `Not stored: the object has changed since you were asked \(4 B\)`)
+	p.push(".transfers .dismiss")
+
+	// The list follows a write that changes neither the number of objects nor the state of a PG.
+	p.contains("#objects .rows", "report\n4 B")
+	for _, content := range []string{"123456", "12345678"} {
+		put(content)
+		p.contains("#objects .rows", fmt.Sprintf("report\n%d B", len(content)))
+	}
+	l.zeph("--cluster", l.clusterFile(), "rm", "demo/report")
+}
+
+// TestUploadThatNeedsTheUser chooses six files, of which the last has a name that is taken, and is then edited.
+func TestUploadThatNeedsTheUser(t *testing.T) {
+	p := openScenario(t, "cluster: {osds: 3, pg_num: 2}\nworkload: {writers: 0, readers: 0}", "t=1")
+	p.drop("f", `'old'`)
+	p.contains("#objects .exists", "3 B")
+	p.push("#objects .back")
+	p.wait(`document.querySelector('#objects .drop')`)
+	dir := t.TempDir()
+	var files []string
+	for _, name := range strings.Fields("a b c d e f") {
+		files = append(files, filepath.Join(dir, name))
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("chosen"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p.do(chromedp.SetUploadFiles("#objects .drop input", files))
+	p.awaitUploads()
+	p.picture("six-files")
+	if got := p.text(".all-transfers"); got != "5 stored, 1 to confirm" {
+		t.Errorf("the count is %q", got)
+	}
+	if !eval[bool](p, inSight(`document.querySelector('.transfers .replace')`)) {
+		t.Error("the question is out of sight")
+	}
+
+	later := time.Now().Add(time.Hour) // the browser compares modification times, which may be coarse
+	if err := errors.Join(os.WriteFile(files[5], []byte("edited"), 0o644), os.Chtimes(files[5], later, later)); err != nil {
+		t.Fatal(err)
+	}
+	p.push(".transfers .replace")
+	p.awaitUploads()
+	if got := p.text(".transfers .failed"); !regexp.MustCompile(`Not stored: .* choose it again\.\s+×$`).MatchString(got) {
+		t.Errorf("the edited file has the line %q", got)
 	}
 }
 

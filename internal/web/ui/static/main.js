@@ -6,6 +6,7 @@ import { drawClients } from './dashboard/clients.js'
 import { cluster, request } from './sources/cluster.js'
 import { $, draw, h } from './shared/dom.js'
 import { isTelling } from './lessons/focus.js'
+import { ignoreRepeats } from './shared/input.js'
 import { listenToKeys } from './dashboard/keys.js'
 import { drawLesson } from './lessons/lesson.js'
 import { drawLog } from './dashboard/log.js'
@@ -62,6 +63,7 @@ async function start() {
   const page = new Page(about, source, drawAll)
   if (isRejected) page.notices.push('The token in this link is not valid here: it is incomplete, or belongs to another cluster or key.')
   document.title = `Zeph ${about.name || about.kind}`
+  ignoreRepeats()
   listenToDrops(page)
   listenToKeys(page)
   listenToStrip(page)
@@ -74,7 +76,7 @@ async function start() {
   try {
     if (source.drive) await loadPG()
     await source.open(page)
-    if (page.moment) follow(page)
+    follow(page)
     if (page.moment) openLinkedPG(page)
     openLinkedRaft(page)
   } catch (error) {

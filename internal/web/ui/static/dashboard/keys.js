@@ -1,5 +1,6 @@
 // Keyboard handling: the arrow keys move among the PGs of the focused OSD, and otherwise in time.
 import { $ } from '../shared/dom.js'
+import { elementOf, isForPage, isShortcut } from '../shared/input.js'
 import { gridOf } from './map.js'
 import { isParity, shardOn } from './shards.js'
 import { kindOf } from '../shared/states.js'
@@ -9,16 +10,15 @@ import { kindOf } from '../shared/states.js'
 /** @param {Page} page */
 export function listenToKeys(page) {
   document.onkeydown = event => {
-    const target = event.target instanceof Element ? event.target : document.body
-    if (event.ctrlKey || event.metaKey || event.altKey || target.closest('dialog')) return
-    if (event.key === 'Escape') return clear(page, target)
-    if (target.matches('input:not([type=range]), select, textarea')) return
+    const target = elementOf(event)
+    if (event.key === 'Escape' && isForPage(event)) return clear(page, target)
+    if (!isShortcut(event)) return
     const card = target.closest('[data-osd]')
     if (card instanceof HTMLElement && moveInCard(page, +(card.dataset.osd ?? 0), event)) event.preventDefault()
     else if (event.key === '/') {
       event.preventDefault()
       $('find').focus()
-    } else if (event.key === ' ' && !target.closest('button')) {
+    } else if (event.key === ' ') {
       event.preventDefault()
       page.togglePlaying()
     } else if (!card && (event.key === 'ArrowLeft' || event.key === 'ArrowRight')) {

@@ -8,7 +8,7 @@ import { isOSD } from './shards.js'
 import { hasReported, kindOf, kinds } from '../shared/states.js'
 import { timeline } from './timeline.js'
 import { browse, currentPool, download, forgetDone, obstacle, poolsOf, storedCount, transferLines, upload } from './transfers.js'
-import { clock, count, mib, osdName, printable, sentence, size } from '../shared/words.js'
+import { blockedText, clock, count, mib, osdName, printable, sentence, size } from '../shared/words.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
@@ -106,8 +106,9 @@ function ofPool(page, chosen) {
   if (!access || !page.about.max_upload) return [head, h('p', {}, 'The web UI lists objects only on a lab that allows faults, and in the simulator.')]
   const match = chosen.match ?? ''
   const after = pages.at(-1) ?? ''
-  const active = pgs.filter(pg => pg.state.includes('active')).length
-  listing.need(page, [pool, after, match], [storedCount(), pools.get(pool), active], () => access.ask('list', pool, { after, match }))
+  const newest = page.history.moments[page.last]
+  const states = newest.pgs.filter(pg => pg.pool === pool).map(pg => `${pg.state} ${pg.version}`)
+  listing.need(page, [pool, after, match], [storedCount(), states, newest.frame.unnoticed], () => access.ask('list', pool, { after, match }))
   const filter = (/** @type {Event} */ e) => {
     chosen.match = valueOf(e)
     pages = []
@@ -155,7 +156,7 @@ function picked(page, event) {
  * @param {string} match
  * @returns {Child[]}
  */
-function rows(page, pool, { objects, more, last, scanned, trouble }, match) {
+function rows(page, pool, { objects, more, last, scanned, trouble, blocked }, match) {
   const whole = !more && pages.length === 0
   const sorted = whole ? [...objects].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })) : objects
   const turn = (/** @type {string[]} */ to) => () => {
@@ -166,7 +167,8 @@ function rows(page, pool, { objects, more, last, scanned, trouble }, match) {
   const found = match ? `${count(objects.length, 'match', 'matches')} among ${count(scanned, 'object')}` : count(objects.length, 'object')
   return [
     trouble ? failure(page, listing, `the list is incomplete: ${trouble}`) : null,
-    whole && objects.length === 0 && h('p', {}, none),
+    blocked ? failure(page, listing, `the list is incomplete: ${blockedText(blocked)}`) : null,
+    whole && !blocked && objects.length === 0 && h('p', {}, none),
     !whole && h('div', { key: 'pages', class: 'pages' },
       h('span', {}, `Page ${pages.length + 1}, in hash order: ${found}`),
       h('button', { class: 'plain', disabled: pages.length === 0, onclick: turn(pages.slice(0, -1)) }, 'previous page'),

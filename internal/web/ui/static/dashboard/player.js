@@ -9,7 +9,6 @@ const turn = 50 // milliseconds
 
 /** @param {Page} page */
 export function drawPlayer(page) {
-  const live = page.about.kind === 'cluster' || page.about.kind === 'lab'
   const { behind } = page
   const slow = page.playing && page.at === page.last && page.pace > 0 && page.pace < 0.8 * page.speed
   draw($('player'),
@@ -18,7 +17,7 @@ export function drawPlayer(page) {
     h('button', { 'aria-label': `speed ${page.speed}`, title: slow ? `this machine simulates ${page.pace.toFixed(1)} seconds per second` : 'change the speed', onclick: () => faster(page) },
       `speed ${slow ? page.pace.toFixed(1) : page.speed === 0.25 ? '¼' : page.speed}×`),
     h('span', { class: 'clock' }, clock(page.moment.time)),
-    live && h('button', { class: `now${behind ? '' : page.stale ? ' stale' : ' is'}`, 'aria-pressed': String(!behind), title: 'show the newest moment', onclick: () => page.goLive() },
+    page.isReal && h('button', { class: `now${behind ? '' : page.stale ? ' stale' : ' is'}`, 'aria-pressed': String(!behind), title: 'show the newest moment', onclick: () => page.goLive() },
       behind ? 'go live' : page.stale ? 'not live' : 'live'))
 }
 

@@ -3,27 +3,46 @@ import { accessTo } from '../sources/access.js'
 import { h } from '../shared/dom.js'
 import { messageOf } from '../shared/query.js'
 import { poolsOf } from './transfers.js'
-import { count, printable, sentence } from '../shared/words.js'
+import { blockedText, count, printable, sentence } from '../shared/words.js'
 
 /**
  * @typedef {import('../shared/page.js').Page} Page
  * @typedef {import('../shared/page.js').Choice} Choice
  * @typedef {import('../sources/access.js').Access} Access
+ *
+ * Hit is something that a search has found, and what to call it if there are several.
+ * @typedef {{label: string, choice: Choice}} Hit
+ *
+ * Result has the hits, of which the first is selected, and what to tell the user.
+ * @typedef {{hits: Hit[], says: string}} Result
  */
 
 /** The most pages of a pool that one search reads. A page covers up to 5,000 objects. */
 const mostPages = 20
 
-/** the latest search: the text, and what to tell the user about it */
-let latest = { text: '', says: '' }
+/** @type {Result} */
+const silence = { hits: [], says: '' }
+
+/** the latest search: the text, and what is shown of its result */
+let latest = { text: '', result: silence }
 
 /** @param {Page} page */
 export function searchBox(page) {
   const textOf = (/** @type {Event} */ e) => /** @type {HTMLInputElement} */ (e.target).value.trim()
   const hush = () => {
-    latest = { text: latest.text, says: '' }
+    latest = { text: latest.text, result: silence }
     page.changed()
   }
+  const onblur = (/** @type {FocusEvent} */ { relatedTarget }) => { // unlike hush, this lets a search in progress finish
+    if (relatedTarget instanceof Element && relatedTarget.closest('.search')) return
+    latest.result = silence
+    page.changed()
+  }
+  const { hits, says } = latest.result
+  const button = (/** @type {Hit} */ { label, choice }) => h('button', {
+    class: 'plain', onblur, onclick: () => select(page, choice),
+    onmousedown: (/** @type {Event} */ e) => e.preventDefault(), // Safari would move the focus to the body
+  }, label)
   return h('span', { class: 'search' },
     h('input', {
       id: 'find', type: 'search', 'aria-label': 'find an OSD, a PG, a host, a pool or an object', placeholder: 'find by name',
@@ -33,12 +52,9 @@ export function searchBox(page) {
         else if (e.key === 'Escape') hush()
       },
       oninput: hush,
-      onblur: () => { // unlike hush, this lets a search in progress finish
-        latest.says = ''
-        page.changed()
-      },
+      onblur,
     }),
-    h('span', { id: 'found', role: 'status', onclick: hush }, latest.says || null))
+    h('span', { id: 'found', role: 'status', onclick: hush }, says || null, ...hits.length > 1 ? hits.map(button) : []))
 }
 
 /**
@@ -48,12 +64,12 @@ export function searchBox(page) {
  */
 async function find(page, text) {
   if (text === '') return
-  const search = latest = { text, says: 'Searching…' }
+  const search = latest = { text, result: saying('Searching…') }
   page.changed()
-  const found = await lookUp(page, text, () => search === latest)
+  const result = await lookUp(page, text, () => search === latest)
   if (search !== latest) return
-  search.says = typeof found === 'string' ? found : ''
-  if (typeof found !== 'string') select(page, found)
+  search.result = result
+  if (result.hits.length > 0) select(page, result.hits[0].choice)
   page.changed()
 }
 
@@ -66,64 +82,78 @@ function select(page, choice) {
 }
 
 /**
- * lookUp returns what a text names, or what to say instead. It accepts osd.3 or 3, mon.a, a PG such as 1.c, a host, a
+ * lookUp returns everything that a text names. It accepts osd.3 or 3, mon.a, a PG such as 1.c, a host, a
  * rack, a zone, a pool, or all or part of an object's name, with or without POOL/ before it.
  * @param {Page} page
  * @param {string} text
  * @param {() => boolean} isWanted is false once another search has started
- * @returns {Promise<Choice | string>}
+ * @returns {Promise<Result>}
  */
 async function lookUp(page, text, isWanted) {
   const pools = [...poolsOf(page).keys()]
   const known = inFrame(page, pools, text)
-  if (known) return known
-  if (page.moment.reported === null) return 'The search is incomplete, because the monitors do not reply.'
+  if (known.length > 0) return resultOf(known, [])
+  if (page.moment.reported === null) return saying('The search is incomplete, because the monitors do not reply.')
   const access = accessTo(page)
   const pool = pools.find(name => text.startsWith(`${name}/`))
   if (pool && access) {
     const object = text.slice(pool.length + 1) || undefined
-    if (!object || !page.about.max_upload) return { browse: pool, object }
     select(page, { browse: pool, object }) // where it belongs is known at once, even if its PG is blocked
+    if (!object || !page.about.max_upload) return silence
     const shown = page.chosen
-    const { found, gaps } = await findObject(access, [pool], object, isWanted)
-    if (page.chosen !== shown) return ''
-    return found ?? (gaps.length > 0 ? incomplete(gaps) : '')
+    const { hits, gaps } = await findObject(access, [pool], object, isWanted)
+    return page.chosen === shown ? resultOf(hits, gaps) : silence
   }
   const nothing = `There is no OSD, PG, monitor, host or pool named “${printable(text)}”`
-  if (!access) return `${nothing}.`
-  if (!page.about.max_upload) return `${nothing}. To see where an object belongs, search for POOL/OBJECT.`
-  const { found, gaps } = await findObject(access, pools, text, isWanted)
+  if (!access) return saying(`${nothing}.`)
+  if (!page.about.max_upload) return saying(`${nothing}. To see where an object belongs, search for POOL/OBJECT.`)
+  const { hits, gaps } = await findObject(access, pools, text, isWanted)
   const newer = page.history.moments[page.last].pgs.find(pg => !pools.includes(pg.pool))
   if (newer) gaps.push(`pool ${printable(newer.pool)} is newer than the moment that is shown, and was not searched`)
-  return found ?? (gaps.length > 0 ? incomplete(gaps) : `${nothing}, and no such object exists.`)
+  return hits.length + gaps.length > 0 ? resultOf(hits, gaps) : saying(`${nothing}, and no such object exists.`)
 }
 
-/** @param {string[]} gaps */
-const incomplete = gaps => `Nothing was found, but the search is incomplete. ${sentence(gaps[0])}`
+/**
+ * @param {string} says
+ * @returns {Result}
+ */
+const saying = says => ({ hits: [], says })
 
 /**
- * findObject returns the object with a name, or else a list of objects whose names contain it.
+ * @param {Hit[]} hits
+ * @param {string[]} gaps why parts of the pools could not be searched
+ * @returns {Result}
+ */
+function resultOf(hits, gaps) {
+  const outcome = hits.length > 0 ? 'There may be more, because' : 'Nothing was found, but'
+  const caveat = gaps.length > 0 && `${outcome} the search is incomplete. ${sentence(gaps[0])}`
+  const several = hits.length > 1 && `Found in ${hits.length} places; the first is shown:`
+  return { hits, says: [caveat, several].filter(Boolean).join(' ') }
+}
+
+/**
+ * findObject returns the objects with a name, or else a list for each pool that has names which contain it.
  * @param {Access} access
  * @param {string[]} pools
  * @param {string} name
  * @param {() => boolean} isWanted
- * @returns {Promise<{found?: Choice, gaps: string[]}>} gaps says why parts of the pools could not be searched
+ * @returns {Promise<{hits: Hit[], gaps: string[]}>} gaps says why parts of the pools could not be searched
  */
 async function findObject(access, pools, name, isWanted) {
   /** @type {string[]} */
   const gaps = []
   /** @param {(pool: string) => Promise<Choice | undefined>} look */
-  const inAnyPool = async look => {
-    const attempts = pools.map(pool => look(pool).catch(error => {
+  const inAllPools = async look => {
+    const choices = await Promise.all(pools.map(pool => look(pool).catch(error => {
       gaps.push(`pool ${printable(pool)}: ${messageOf(error)}`)
-    }))
-    return (await Promise.all(attempts)).find(Boolean) ?? undefined
+    })))
+    return choices.flatMap((choice, i) => choice ? { label: `pool ${printable(pools[i])}`, choice } : [])
   }
-  const exact = await inAnyPool(async pool => {
+  const exact = await inAllPools(async pool => {
     const { object } = await access.ask('stat', pool, { object: name })
     return object ? { browse: pool, object: name } : undefined
   })
-  return { found: exact ?? await inAnyPool(pool => firstMatches(access, pool, name, isWanted)), gaps }
+  return { hits: exact.length > 0 ? exact : await inAllPools(pool => firstMatches(access, pool, name, isWanted)), gaps }
 }
 
 /**
@@ -137,12 +167,16 @@ async function findObject(access, pools, name, isWanted) {
 async function firstMatches(access, pool, match, isWanted) {
   /** @type {string[]} */
   const pages = []
+  /** @type {Set<string>} */
+  const blocked = new Set()
   let scanned = 0
   while (pages.length < mostPages && isWanted()) {
     /** @type {Listing} */
     const list = await access.ask('list', pool, { match, after: pages.at(-1) ?? '' })
     if (list.objects.length > 0) return { browse: pool, match, pages }
     if (list.trouble) throw new Error(list.trouble)
+    for (const pg of list.blocked ?? []) blocked.add(pg)
+    if (!list.more && blocked.size > 0) throw new Error(blockedText([...blocked]))
     if (!list.more) return undefined
     scanned += list.scanned
     pages.push(list.last ?? '')
@@ -151,23 +185,22 @@ async function firstMatches(access, pool, match, isWanted) {
 }
 
 /**
- * inFrame returns the daemon, PG, bucket or pool that a text names, if any.
+ * inFrame returns the daemons, PGs, buckets and pools that a text names.
  * @param {Page} page
  * @param {string[]} pools
  * @param {string} text
- * @returns {Choice | null}
+ * @returns {Hit[]}
  */
 function inFrame({ moment: { frame, pgs } }, pools, text) {
   const nodes = frame.tree?.nodes ?? []
   const named = (/** @type {string} */ type, /** @type {string} */ name) => text === name || text === `${type} ${name}`
-  const osd = nodes.find(n => n.type === 'osd' && (text === n.name || text === String(n.id)))
-  if (osd) return { osd: osd.id }
-  const pg = pgs.find(p => [p.pg, `pg ${p.pg}`].includes(text.toLowerCase()))
-  if (pg) return { pg: pg.pg }
-  const mon = frame.mons?.find(name => text === `mon.${name}`)
-  if (mon) return { mon }
-  const bucket = nodes.find(n => ['host', 'rack', 'zone'].includes(n.type) && named(n.type, n.name))
-  if (bucket) return { bucket: bucket.name }
-  const pool = pools.find(name => named('pool', name))
-  return pool === undefined ? null : { browse: pool }
+  const osds = nodes.filter(n => n.type === 'osd' && (text === n.name || text === String(n.id)))
+  const buckets = nodes.filter(n => ['host', 'rack', 'zone'].includes(n.type) && named(n.type, n.name))
+  return [
+    ...osds.map(({ name, id }) => ({ label: name, choice: { osd: id } })),
+    ...pgs.filter(({ pg }) => [pg, `pg ${pg}`].includes(text.toLowerCase())).map(({ pg }) => ({ label: `PG ${pg}`, choice: { pg } })),
+    ...(frame.mons ?? []).filter(mon => text === `mon.${mon}`).map(mon => ({ label: text, choice: { mon } })),
+    ...buckets.map(({ type, name }) => ({ label: `${type} ${printable(name)}`, choice: { bucket: name } })),
+    ...pools.filter(name => named('pool', name)).map(name => ({ label: `pool ${printable(name)}`, choice: { browse: name } })),
+  ]
 }

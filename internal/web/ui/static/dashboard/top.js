@@ -55,5 +55,6 @@ function otherTheme(page) {
 /** followTheme uses the system's theme until the user presses the button. */
 export function followTheme() {
   const light = matchMedia('(prefers-color-scheme: light)')
-  document.documentElement.dataset.theme = asked().get('theme') ?? (light.matches ? 'light' : 'dark')
+  const linked = ['light', 'dark'].find(theme => theme === asked().get('theme'))
+  document.documentElement.dataset.theme = linked ?? (light.matches ? 'light' : 'dark')
 }

@@ -10,11 +10,14 @@ import { mib, printable, sentence, size } from '../shared/words.js'
  *
  * Transfer is one file.
  * @typedef {object} Transfer
+ * @property {number} id
  * @property {string} pool
  * @property {string} name
  * @property {'stored' | 'downloaded'} goal
  * @property {string} text
  * @property {'busy' | 'done' | 'failed'} state
+ * @property {boolean} [isSent] one of its writes was not acknowledged, so it may have been applied, or may still be
+ * @property {boolean} [isUncertain] it has failed, and nothing shows whether the object is this file
  * @property {{label: 'retry' | 'replace', work: Work}} [again] its next attempt, unless that would be pointless
  * @property {() => void} [cancel] set while it waits for its turn or is in flight
  *
@@ -27,6 +30,10 @@ const tries = 3 // puts of one file, while other clients keep creating and remov
 /** @type {Transfer[]} */
 let transfers = []
 let stored = 0
+let lastID = 0
+
+/** Taken is the error of an upload that has found an object with other content in its way. */
+class Taken extends Error {}
 
 /** storedCount returns the number of completed uploads, which tells views when to reload. */
 export const storedCount = () => stored
@@ -149,7 +156,7 @@ export async function download(page, pool, object) {
  * @param {Work} work
  * @returns {Transfer}
  */
-const waiting = (pool, name, goal, work) => ({ pool, name, goal, text: '', state: 'busy', again: { label: 'retry', work } })
+const waiting = (pool, name, goal, work) => ({ id: ++lastID, pool, name, goal, text: '', state: 'busy', again: { label: 'retry', work } })
 
 /** @param {Transfer[]} added */
 function add(added) {
@@ -196,7 +203,10 @@ async function runInOrder(page, all) {
  * @param {unknown} error
  */
 function fail(transfer, error) {
-  const outcome = error instanceof Uncertain ? 'may or may not be stored' : `not ${transfer.goal}`
+  if (transfer.again) transfer.again.label = error instanceof Taken ? 'replace' : 'retry'
+  transfer.isSent ||= error instanceof Uncertain
+  transfer.isUncertain = transfer.isSent && !(error instanceof Taken)
+  const outcome = transfer.isUncertain ? 'may or may not be stored' : `not ${transfer.goal}`
   Object.assign(transfer, { text: `${outcome}: ${messageOf(error)}`, state: 'failed' })
 }
 
@@ -211,15 +221,46 @@ function fail(transfer, error) {
 async function store(page, transfer, file, confirmed, signal) {
   const { pool } = transfer
   transfer.text = `storing ${size(file.size)}…`
-  const other = await putUnlessTaken(accessTo(page, signal), pool, file, confirmed)
-  if (other) {
+  const copy = await snapshotOf(file)
+  if (!copy) {
+    transfer.again = undefined
+    throw new Error('the file has changed or is no longer readable, so choose it again')
+  }
+  const access = accessTo(page, signal)
+  const other = await putUnlessTaken(access, pool, copy, confirmed)
+  const isOwn = other && transfer.isSent && await hasContent(access, pool, other, copy)
+  if (other && !isOwn) {
     const why = confirmed ? 'the object has changed since you were asked' : `pool ${pool} already has an object with this name`
     transfer.again = { label: 'replace', work: signal => store(page, transfer, file, other, signal) }
-    throw new Error(`${why} (${size(other.size)}); this file has ${size(file.size)}`)
+    throw new Taken(`${why} (${size(other.size)}); this file has ${size(file.size)}`)
   }
   stored++
   Object.assign(transfer, { text: `stored ${size(file.size)} in pool ${pool}`, state: 'done', again: undefined })
   if (transfers.length === 1 && page.chosen && 'browse' in page.chosen) browse(page, { browse: pool, object: file.name })
+}
+
+/**
+ * snapshotOf copies a file into memory, or returns null if it has changed since it was chosen. If the browser found
+ * that out while it sends the file, it would report a network error.
+ * @param {File} file
+ */
+async function snapshotOf(file) {
+  const bytes = await file.arrayBuffer().catch(() => null)
+  return bytes?.byteLength === file.size ? new File([bytes], file.name) : null
+}
+
+/**
+ * hasContent reports whether an object has the same bytes as a file.
+ * @param {import('../sources/access.js').Access | null} access
+ * @param {string} pool
+ * @param {StoredObject} object
+ * @param {File} file
+ */
+async function hasContent(access, pool, object, file) {
+  if (!access || object.corrupt || object.size !== file.size) return false
+  const theirs = new Uint8Array(await (await access.get(pool, object.name)).arrayBuffer())
+  const ours = new Uint8Array(await file.arrayBuffer())
+  return theirs.length === ours.length && theirs.every((byte, i) => byte === ours[i])
 }
 
 /**
@@ -246,12 +287,32 @@ async function putUnlessTaken(access, pool, file, confirmed) {
 }
 
 /**
- * transferLines renders the transfers, after buttons for whatever several of them have in common.
+ * standingOf returns the words under which a transfer is counted.
+ * @param {Transfer} transfer
+ */
+function standingOf({ state, goal, again, isUncertain }) {
+  if (state === 'done') return goal
+  if (state === 'busy') return 'to go'
+  if (isUncertain) return 'uncertain'
+  return again?.label === 'replace' ? 'to confirm' : 'failed'
+}
+
+/** tally counts the transfers, as in "5 stored, 1 failed". */
+function tally() {
+  const standings = transfers.map(standingOf)
+  const parts = ['stored', 'downloaded', 'to go', 'to confirm', 'uncertain', 'failed'].filter(words => standings.some(s => s === words))
+  return parts.map(words => `${standings.filter(s => s === words).length} ${words}`).join(', ')
+}
+
+/**
+ * transferLines renders the transfers, after their count and buttons for whatever several of them have in common. Those
+ * that need the user come first, because the list shows only a few lines at a time.
  * @param {Page} page
  */
 export function transferLines(page) {
   const busy = transfers.filter(t => t.state === 'busy')
   const failed = transfers.filter(t => t.state === 'failed')
+  const lines = [...failed, ...transfers.filter(t => t.state !== 'failed')]
   const retriable = failed.filter(t => t.again?.label === 'retry')
   const button = (/** @type {string} */ name, /** @type {string} */ text, /** @type {() => unknown} */ act) =>
     h('button', { key: name, class: `plain ${name}`, 'aria-label': text === '×' && name, onclick: () => {
@@ -263,12 +324,12 @@ export function transferLines(page) {
     transfers = transfers.filter(t => !gone.has(t))
   }
   return [
-    (busy.length > 1 || failed.length > 1) && h('div', { key: 'all transfers', class: 'pages all-transfers' },
-      h('span', {}, [busy.length > 0 && `${busy.length} to go`, failed.length > 0 && `${failed.length} failed`].filter(Boolean).join(', ')),
+    transfers.length > 1 && h('div', { key: 'all transfers', class: 'pages all-transfers' },
+      h('span', {}, tally()),
       busy.length > 1 && button('cancel', 'cancel all', () => busy.forEach(t => t.cancel?.())),
       retriable.length > 1 && button('retry', 'retry all', () => runInOrder(page, retriable)),
       failed.length > 1 && button('dismiss', 'dismiss all', () => dismiss(failed))),
-    h('ul', { key: 'transfers', class: 'transfers', 'aria-live': 'polite' }, ...transfers.map(t => h('li', { class: t.state },
+    h('ul', { key: 'transfers', class: 'transfers', 'aria-live': 'polite' }, ...lines.map(t => h('li', { key: t.id, class: t.state },
       h('span', {}, h('bdi', {}, printable(t.name)), ' ', t.state === 'busy' ? t.text : sentence(t.text)),
       t.state === 'failed' && t.again && button(t.again.label, t.again.label, () => runInOrder(page, [t])),
       t.state === 'busy' ? button('cancel', 'cancel', () => t.cancel?.()) : button('dismiss', '×', () => dismiss([t]))))),

@@ -80,10 +80,10 @@ export function neighbors({ lessons, at, go }, finished) {
   const next = lessons[at + 1]
   const goOn = () => next ? go(at + 1) : location.assign(recorded.address)
   const kind = next?.number === 0 ? 'scenario' : 'lesson'
-  const back = { key: 'previous', id: 'previous-lesson', class: 'plain', title: previous?.title }
+  const back = { key: 'previous', id: 'previous-lesson', class: 'plain', 'data-once': true, title: previous?.title }
   return h('nav', { key: 'nav', 'aria-label': 'lessons' },
     previous && h('button', { ...back, onclick: () => go(at - 1) }, 'Previous'),
-    h('button', { key: 'next', id: 'next-lesson', class: finished ? 'go' : 'plain', onclick: goOn },
+    h('button', { key: 'next', id: 'next-lesson', class: finished ? 'go' : 'plain', 'data-once': true, onclick: goOn },
       `Next ${kind}: ${(next ?? recorded).title}`))
 }
 
@@ -100,7 +100,7 @@ export function extras(page, menu) {
     page.changed()
   }
   return h('div', { key: 'extras', class: 'extras' },
-    h('button', { id: 'show-all', onclick: toggle }, page.showsAll ? 'Back to story' : 'Skip story'),
+    h('button', { id: 'show-all', 'data-once': true, onclick: toggle }, page.showsAll ? 'Back to story' : 'Skip story'),
     h('button', { onclick: menu.restart }, 'Restart lesson'),
     menu.lessons.some(isDone) && h('button', { onclick: () => confirmStartOver(menu) }, 'Start over'))
 }

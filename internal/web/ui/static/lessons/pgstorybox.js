@@ -21,31 +21,21 @@ export function storyBox(teller) {
     view.notice !== '' && h('p', { key: 'notice', class: 'pg-notice', role: 'alert' }, view.notice),
     isAsking
       ? h('div', { key: 'question', class: 'pg-question' },
-        ...options(story.prediction, option => deliberate(teller, () => teller.predict(option))),
-        at > 0 && h('button', { id: 'story-back', class: 'plain', ...deliberate(teller, () => teller.back()) }, 'Back'))
-      : h('div', { key: 'buttons', class: 'pg-buttons' }, isSettled && answer(story.prediction, teller.guess), ...buttons(teller)))
+        ...options(story.prediction, option => teller.predict(option)),
+        at > 0 && h('button', { id: 'story-back', class: 'plain', onclick: () => teller.back() }, 'Back'))
+      : h('div', { key: 'buttons', class: 'pg-buttons' }, isSettled && answer(teller.prediction, teller.guess), ...buttons(teller)))
 }
-
-/**
- * deliberate returns the props of a button that appears where Continue was, and so ignores the end of a double tap.
- * @param {Teller} teller
- * @param {() => unknown} act
- */
-const deliberate = (teller, act) => ({
-  'aria-disabled': teller.isJustTapped && 'true',
-  onclick: () => teller.isJustTapped || act(),
-})
 
 /** @param {Teller} teller */
 function buttons(teller) {
   const { at, isClosing, menu } = teller
   const back = h('button', { key: 'back', id: 'story-back', class: 'plain', disabled: at === 0, onclick: () => teller.back() }, 'Back')
-  const go = { key: 'continue', id: 'story-continue', class: 'go', 'aria-busy': teller.isWorking && 'true' }
-  if (!isClosing) return [back, h('button', { ...go, onclick: () => teller.tap() }, 'Continue')]
+  const go = { key: 'continue', id: 'story-continue', class: 'go', 'data-once': true, 'aria-busy': teller.isWorking && 'true' }
+  if (!isClosing) return [back, h('button', { ...go, onclick: () => teller.proceed() }, 'Continue')]
   const endsPath = teller.lesson === pathOf(menu.lessons).at(-1)
   return [
     back,
-    h('button', { key: 'controls', id: 'story-controls', class: 'plain', ...deliberate(teller, () => teller.skip()) }, 'Take the controls'),
-    h('button', { ...go, ...deliberate(teller, () => menu.go(menu.at + 1)) }, endsPath ? 'Further scenarios' : 'Next lesson'),
+    h('button', { key: 'controls', id: 'story-controls', class: 'plain', onclick: () => teller.skip() }, 'Take the controls'),
+    h('button', { ...go, onclick: () => menu.go(menu.at + 1) }, endsPath ? 'Further scenarios' : 'Next lesson'),
   ]
 }

@@ -20,7 +20,8 @@ import { unmarked } from './terms.js'
  * @property {number} [stride] for a story with many messages: how many microseconds are simulated at a time
  * @property {import('./pictures/pgpicture.js').Picture} picture
  * @property {(tape: import('../pgview/pgtape.js').Recording) => Promise<Subject>} [choose] picks what suits the seed's placement
- * @property {import('./prediction.js').Prediction} prediction
+ * @property {import('./prediction.js').Question & {right: number | ((m: Moment) => number)}} prediction
+ *   its answer is a function if it depends on the seed
  *
  * Subject is the object or the OSD that a story about a whole cluster is about.
  * @typedef {{place?: Explanation, places?: Explanation[], victim?: string}} Subject
@@ -51,9 +52,6 @@ import { unmarked } from './terms.js'
 /** How often a chapter's steps are taken before the story gives up. The stories need no less than an even chance. */
 const mostAttempts = 20
 
-/** Two taps within this many milliseconds are a double tap. */
-const doubleTap = 500
-
 export class Teller {
   /** the index of the chapter that is shown, or that the view is moving to */
   at = 0
@@ -65,8 +63,6 @@ export class Teller {
   guess = null
   /** whether the lesson's conclusion has replaced the last chapter's text */
   isClosing = false
-  /** whether Continue has just been tapped, so that the next tap may not be meant for the button that replaces it */
-  isJustTapped = false
 
   /** @type {Told[]} the chapters that have happened */
   #told = []
@@ -75,7 +71,6 @@ export class Teller {
   #since = 0 // when the story last took a step
   #isHurried = false
   #isOver = false
-  #tapTimer = 0
 
   /**
    * @param {View} view
@@ -126,6 +121,12 @@ export class Teller {
     return new Moment(tape, { ...tape.stopAt(us), us }, { ...this.#subject, since: this.told.since, shows: this.chapter.shows })
   }
 
+  /** the story's prediction, with the answer that this run gives at the chapter that settles it */
+  get prediction() {
+    const { right, ...rest } = this.story.prediction
+    return { ...rest, right: typeof right === 'number' ? right : right(this.moment) }
+  }
+
   get isLast() {
     return this.at === this.story.chapters.length - 1
   }
@@ -164,17 +165,6 @@ export class Teller {
     }
   }
 
-  /** tap is proceed for the Continue button. */
-  tap() {
-    this.isJustTapped = true
-    clearTimeout(this.#tapTimer)
-    this.#tapTimer = setTimeout(() => {
-      this.isJustTapped = false
-      this.view.page.changed()
-    }, doubleTap)
-    return this.proceed()
-  }
-
   async back() {
     if (this.isWaiting && this.at > 0) await this.#go(this.isClosing ? this.at : this.at - 1)
   }
@@ -201,8 +191,8 @@ export class Teller {
 
   /** announce reads a stop to a screen reader, and puts the keyboard on what comes next. */
   #announce() {
-    const { caption: { title, text }, chapter, story, guess, isClosing } = this
-    const verdict = chapter.prediction === 'answers' && !isClosing ? verdictOn(story.prediction, guess) : ''
+    const { caption: { title, text }, chapter, guess, isClosing } = this
+    const verdict = chapter.prediction === 'answers' && !isClosing ? verdictOn(this.prediction, guess) : ''
     $('said').textContent = `${title}. ${unmarked(text)} ${verdict}`
     this.view.focusNext()
   }

@@ -1,19 +1,22 @@
 // The question that a lesson asks before it shows the answer.
 import { h } from '../shared/dom.js'
 
-/** @typedef {{question: string, options: string[], right: number}} Prediction */
+/**
+ * @typedef {{question: string, options: string[]}} Question
+ * @typedef {Question & {right: number}} Prediction
+ */
 
 const unsure = 'I don’t know'
 
 /**
  * options renders the question and its possible answers. The group takes the focus, and not its first button, so that
  * pressing Enter once too often does not answer it.
- * @param {Prediction} prediction
- * @param {(option: number) => import('../shared/dom.js').Props} propsOf an option's button; it gets -1 for "I don't know"
+ * @param {Question} prediction
+ * @param {(option: number) => unknown} choose gets -1 for "I don't know"
  */
-export function options(prediction, propsOf) {
+export function options(prediction, choose) {
   const option = (/** @type {string} */ text, /** @type {number} */ i) =>
-    h('button', { class: 'plain', ...propsOf(i) }, text)
+    h('button', { class: 'plain', onclick: () => choose(i) }, text)
   return [
     h('p', { id: 'question' }, prediction.question),
     h('div', { class: 'options', role: 'group', tabindex: -1, 'aria-labelledby': 'question' },

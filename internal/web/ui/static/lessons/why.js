@@ -1,6 +1,9 @@
 // Entry point of why.html: steps through a recorded lesson, with one rule missing on the left and in place on the right.
 import { asked } from '../shared/address.js'
+import { request } from '../sources/cluster.js'
 import { $, draw, h } from '../shared/dom.js'
+import { isShortcut } from '../shared/input.js'
+import { messageOf } from '../shared/query.js'
 import { followTheme } from '../dashboard/top.js'
 
 /**
@@ -123,7 +126,7 @@ function show(lessons) {
     h('button', { class: 'plain', id: label.toLowerCase(), disabled: to === step || to < 0 || to > last, onclick: () => go(lesson.name, to) }, label)
   onkeydown = e => {
     const to = { ArrowRight: step + 1, PageDown: step + 1, ArrowLeft: step - 1, PageUp: step - 1, Home: 0, End: last }[e.key]
-    if (to === undefined || e.altKey || e.ctrlKey || e.metaKey) return
+    if (to === undefined || !isShortcut(e)) return
     e.preventDefault()
     go(lesson.name, to)
   }
@@ -147,11 +150,11 @@ function show(lessons) {
 async function start() {
   followTheme()
   try {
-    const lessons = await (await fetch('lessons/why.json')).json()
+    const lessons = await request('lessons/why.json')
     addEventListener('hashchange', () => show(lessons))
     show(lessons)
   } catch (error) {
-    draw($('rule'), h('p', { class: 'trouble' }, `The lessons cannot be loaded: ${error}`))
+    draw($('rule'), h('p', { class: 'trouble' }, `The lessons cannot be loaded: ${messageOf(error)}.`))
   }
 }
 

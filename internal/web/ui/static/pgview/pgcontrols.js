@@ -1,5 +1,6 @@
 // The PG view's heading, caption, playback controls and keyboard.
 import { h } from '../shared/dom.js'
+import { isShortcut } from '../shared/input.js'
 import { routineLine } from './pgcaption.js'
 import { closePG } from './pgopen.js'
 import { preciseTime, span } from './pgwords.js'
@@ -156,10 +157,7 @@ function keysOf(view) {
  * @param {KeyboardEvent} event
  */
 export function onKey(view, event) {
-  const target = event.target instanceof Element ? event.target : document.body
-  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]')) return
-  if (target.matches('input:not(#pg-time), select, textarea')) return
-  if (event.key === ' ' && target.closest('button, summary')) return event.stopPropagation()
+  if (!isShortcut(event)) return
   const keys = keysOf(view)
   const key = event.key.length === 1 ? event.key.toLowerCase() : event.key
   if (!Object.hasOwn(keys, key)) return

@@ -1,6 +1,7 @@
 // Opens and closes the PG view, which follows one PG of the simulator message by message. While it is closed, it draws
 // nothing, and the simulator records nothing for it.
 import { asked } from '../shared/address.js'
+import { unreachable } from '../sources/cluster.js'
 import { h } from '../shared/dom.js'
 import { isTelling, lessonOf } from '../lessons/focus.js'
 import { messageOf } from '../shared/query.js'
@@ -35,7 +36,7 @@ export function loadPG() {
     const onerror = () => reject(new Error(`${href} cannot be loaded: reload this page`))
     document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }))
   }))
-  return Promise.all([import('./pgview.js'), ...styles])
+  return Promise.all([import('./pgview.js').catch(unreachable), ...styles])
 }
 
 /**
@@ -76,11 +77,8 @@ export function closePG() {
 export function openLinkedPG(page) {
   const link = asked()
   const run = page.source.run?.()
+  if (!run) return
   const isAsked = ['follow', 'object', 'steps'].some(name => link.has(name))
-  if (!run) {
-    if (isAsked) page.notices.push('Only the simulator can follow the messages of a PG.')
-    return
-  }
   starts = run.starts
   const [, pool, object] = /^([^/]*)\/?(.*)$/s.exec(link.get('object') ?? '') ?? []
   if (link.has('object') && !object) page.notices.push(`The URL has object=${pool}, which is not POOL/NAME.`)

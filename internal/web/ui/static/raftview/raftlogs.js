@@ -31,20 +31,26 @@ export function logTable(raft, view) {
 }
 
 /**
+ * stoppageOf returns the state of a monitor's process, such as paused, or '' unless it is known not to run.
+ * @param {import('../shared/page.js').Page} page
+ * @param {string} mon such as a
+ */
+export const stoppageOf = (page, mon) => page.moment.frame.daemons?.find(d => d.name === `mon.${mon}` && d.state !== 'runs')?.state ?? ''
+
+/**
  * @param {View} view
  * @param {RaftMonitor} mon
  */
 function card({ page }, { name: id, contact, why, state }) {
   const name = `mon.${id}`
-  const process = page.moment.frame.daemons?.find(d => d.name === name)
-  const isStopped = process !== undefined && process.state !== 'runs'
+  const stoppage = stoppageOf(page, id)
   const details = state
     ? [
       `term ${state.term}${state.leader && state.leader !== id ? `, follows mon.${state.leader}` : ''}`,
       state.voted_for ? `voted for ${state.voted_for === id ? 'itself' : `mon.${state.voted_for}`} in term ${state.vote_term}` : 'has never voted',
       state.disk_hung ? 'silent: its disk is hung or full' : `committed ${state.commit_index}, applied ${state.applied_index}`,
     ]
-    : [isStopped ? `its process is ${process.state}` : why]
+    : [stoppage ? `its process is ${stoppage}` : why]
   return h('li', { key: id, 'data-mon': id, 'data-role': state?.role ?? contact },
     h('h2', {}, name, h('span', {}, state?.role ?? contact)),
     h('div', { class: 'raft-details' }, ...details.map(text => h('p', {}, text))),

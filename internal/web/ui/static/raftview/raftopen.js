@@ -1,5 +1,6 @@
 // Opens the view of the monitors' Raft. Only real monitors run Raft, so the simulator and recordings never load it.
-import { asked } from '../shared/address.js'
+import { asksForRaft } from '../shared/address.js'
+import { unreachable } from '../sources/cluster.js'
 import { h } from '../shared/dom.js'
 import { messageOf } from '../shared/query.js'
 
@@ -9,12 +10,9 @@ import { messageOf } from '../shared/query.js'
 let view = null
 
 /** @param {Page} page */
-const hasRaft = page => page.about.kind === 'lab' || page.about.kind === 'cluster'
-
-/** @param {Page} page */
 async function openRaft(page) {
   try {
-    const { View } = await import('./raftview.js')
+    const { View } = await import('./raftview.js').catch(unreachable)
     view ??= new View(page)
     view.open()
   } catch (error) {
@@ -27,9 +25,7 @@ async function openRaft(page) {
  * @param {Page} page
  */
 export function openLinkedRaft(page) {
-  if (!asked().has('raft')) return
-  if (hasRaft(page)) openRaft(page)
-  else page.notices.push('Only the monitors of a lab or a real cluster run Raft.')
+  if (page.isReal && asksForRaft()) openRaft(page)
 }
 
 /** drawRaft redraws the view, if it is open. */
@@ -39,7 +35,7 @@ export const drawRaft = () => view?.draw()
  * raftButton renders the button that opens and closes the view.
  * @param {Page} page
  */
-export const raftButton = page => hasRaft(page) && h('button', {
+export const raftButton = page => page.isReal && h('button', {
   key: 'raft', id: 'raft', class: 'plain', title: "The monitors' elections and log", 'aria-pressed': String(Boolean(view?.isOpen)),
   onclick: () => view?.isOpen ? view.close() : openRaft(page),
 }, 'Raft')

@@ -47,7 +47,7 @@ function node({ name, role, term, acts, badge }, { x, y }, radius) {
     h('circle', { r: radius }),
     h('text', { y: top }, `mon.${name}`),
     ...details.map((text, i) => h('text', { class: 'role', y: top + 14 * (i + 1) }, text)),
-    badge && h('g', { class: 'badge', transform: `translate(0 ${outward * (radius - 4)})` },
+    !!badge && h('g', { class: 'badge', transform: `translate(0 ${outward * (radius - 4)})` },
       h('rect', { x: -radius, y: -9, width: 2 * radius, height: 18, rx: 6 }),
       h('text', { y: 4 }, badge)))
 }

@@ -1,5 +1,6 @@
 // The right half of the Raft view: one election or one change, step by step.
 import { h } from '../shared/dom.js'
+import { stoppageOf } from './raftlogs.js'
 import { diagram, tones } from './raftstage.js'
 
 /** @typedef {import('./raftview.js').View} View */
@@ -21,7 +22,7 @@ export function stories(view, raft) {
         'aria-pressed': String(view.chosen !== null && !story.index && story.term === s.term),
       }, `term ${s.term}`))),
     h('h2', {}, story.title),
-    stage(raft, story.steps, at),
+    stage(view.page, raft, story.steps, at),
     h('p', { class: 'raft-caption' }, story.steps[at]?.text),
     h('div', { class: 'raft-controls' },
       h('button', { class: 'plain', 'aria-disabled': at === 0 && 'true', onclick: () => view.choose(story, 0) }, 'First'),
@@ -35,16 +36,20 @@ export function stories(view, raft) {
 }
 
 /**
- * stage draws the monitors in their roles after a step, and that step's messages.
+ * stage draws the monitors in their roles after a step, and that step's messages. A monitor's steps are missing while it
+ * does not reply, so it is drawn with the reason for that instead.
+ * @param {import('../shared/page.js').Page} page
  * @param {RaftView} raft
  * @param {RaftStep[]} steps
  * @param {number} at
  */
-function stage({ mons }, steps, at) {
-  const actors = mons.map(({ name }) => {
+function stage(page, { mons }, steps, at) {
+  const actors = mons.map(({ name, state, contact }) => {
+    const absence = state ? '' : stoppageOf(page, name) || contact
+    if (!steps.some(step => step.mon === name)) return { name, role: absence || 'no record' }
     const changes = (/** @type {RaftStep} */ step) => step.mon === name && step.role
     const role = steps.slice(0, at + 1).findLast(changes)?.role ?? steps.find(changes)?.was
-    return { name, role, acts: steps[at]?.mon === name }
+    return { name, role, acts: steps[at]?.mon === name, badge: absence && `${absence} now` }
   })
   return diagram(actors, steps.slice(at, at + 1), { height: 190, radius: 33 })
 }

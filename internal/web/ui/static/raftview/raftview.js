@@ -4,6 +4,7 @@
 import { asked, askedNumber, whole } from '../shared/address.js'
 import { request } from '../sources/cluster.js'
 import { $, draw, h } from '../shared/dom.js'
+import { isShortcut } from '../shared/input.js'
 import { messageOf } from '../shared/query.js'
 import { monitors } from './raftlogs.js'
 import { stories } from './raftstory.js'
@@ -68,6 +69,7 @@ export class View {
     this.raft = this.chosen = null
     const [term, index, step] = ['term', 'entry', 'step'].map(key => askedNumber(this.page, key, whole, 0))
     this.#linked = term > 0 ? { term, index, step } : null
+    if (!this.#linked && index + step > 0) this.page.notices.push('The URL names an entry or a step, but not its term.')
     if (!this.#linked) this.#updateURL()
     this.page.choose(null)
     document.body.classList.add('raft')
@@ -183,12 +185,11 @@ export class View {
 
   /** @param {KeyboardEvent} event */
   #onKey(event) {
-    const target = event.target instanceof Element ? event.target : document.body
-    if (event.ctrlKey || event.metaKey || event.altKey || target.closest('dialog, input, select')) return
+    if (!isShortcut(event)) return
     if (event.key === 'Escape') this.close()
     else if (event.key === 'ArrowLeft') this.move(-1)
     else if (event.key === 'ArrowRight') this.move(1)
-    else if (event.key !== ' ' || target.closest('button')) return // Space would pause the timeline, which is hidden
+    else if (event.key !== ' ') return // Space would pause the timeline, which is hidden
     event.preventDefault()
     event.stopPropagation()
   }

@@ -62,6 +62,8 @@ export class Page {
   showsAll = false
 
   #asked = false
+  /** @type {(() => void)[]} called when the next frame has been added */
+  #waiting = []
 
   /**
    * @param {About} about
@@ -92,10 +94,14 @@ export class Page {
     return this.trouble !== '' || this.opened > 0
   }
 
+  /** whether the frames come from running processes */
+  get isReal() {
+    return this.about.kind === 'cluster' || this.about.kind === 'lab'
+  }
+
   /** whether the view of a real cluster has stopped following it, or has yet to catch up */
   get behind() {
-    const isReal = this.about.kind === 'cluster' || this.about.kind === 'lab'
-    return isReal && (!this.playing || this.at < this.last)
+    return this.isReal && (!this.playing || this.at < this.last)
   }
 
   /** goLive shows the newest moment, and follows the cluster from there. */
@@ -119,12 +125,21 @@ export class Page {
    * @param {Frame} frame
    */
   add(frame) {
-    const shown = this.moment
-    const newest = this.at >= this.last
-    this.history.add(frame)
+    const follows = this.at >= this.last && this.playing
+    const shown = follows ? undefined : this.moment
+    this.history.add(frame, shown)
     if (frame.time_ms > this.opened) this.opened = 0
-    this.at = newest && (this.playing || !shown) ? this.last : Math.max(0, this.history.moments.indexOf(shown))
+    this.at = shown ? this.history.moments.indexOf(shown) : this.last
     this.changed()
+    for (const wake of this.#waiting.splice(0)) wake()
+  }
+
+  /**
+   * until waits for the frame with which a condition holds.
+   * @param {() => boolean} condition
+   */
+  async until(condition) {
+    while (!condition()) await new Promise(wake => this.#waiting.push(() => wake(null)))
   }
 
   /** @param {number} index */

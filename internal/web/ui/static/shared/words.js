@@ -33,6 +33,16 @@ export function list(names) {
 }
 
 /**
+ * blockedText says that a listing has left out the objects of some PGs.
+ * @param {string[]} pgs
+ */
+export function blockedText(pgs) {
+  if (pgs.length === 1) return `PG ${pgs[0]} is blocked, so its objects are left out`
+  const names = pgs.length > 4 ? [...pgs.slice(0, 3), `${pgs.length - 3} more`] : pgs
+  return `PGs ${list(names)} are blocked, so their objects are left out`
+}
+
+/**
  * sentence returns the text capitalized and with a final period. Daemon names stay lowercase.
  * @param {string} [text]
  */

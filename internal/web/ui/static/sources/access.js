@@ -1,5 +1,5 @@
 // Access to objects, with one interface for a lab and for the simulator.
-import { Conflict, Rejected, request } from './cluster.js'
+import { Conflict, Rejected, request, unreachable } from './cluster.js'
 import { messageOf } from '../shared/query.js'
 import { headersWith } from '../shared/token.js'
 
@@ -41,7 +41,7 @@ function onServer(about, signal) {
       return op === 'place' ? request(`api/place?${query}`) : request(`api/objects/${op}?${query}`, post)
     },
     async get(pool, object) {
-      const response = await fetch(`api/objects/get?${new URLSearchParams({ pool, object })}`, post)
+      const response = await fetch(`api/objects/get?${new URLSearchParams({ pool, object })}`, post).catch(unreachable)
       if (!response.ok) throw new Error((await response.json().catch(() => ({}))).error ?? response.statusText)
       return response.blob().catch(() => {
         signal?.throwIfAborted()

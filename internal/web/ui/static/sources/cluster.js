@@ -77,15 +77,24 @@ export class Conflict extends Error {}
 export class Rejected extends Error {}
 
 /**
+ * unreachable throws the error of a request, in place of the browser's words for a network error.
+ * @param {unknown} error
+ * @returns {never}
+ */
+export function unreachable(error) {
+  throw error instanceof TypeError ? new Error('the server does not respond') : error
+}
+
+/**
  * request returns the JSON response, or throws the error that it contains.
  * @param {string} address
  * @param {RequestInit} [how]
  */
 export async function request(address, how) {
-  const response = await fetch(address, how)
+  const response = await fetch(address, how).catch(unreachable)
   const answer = await response.json().catch(error => {
     if (error instanceof SyntaxError) return {} // not JSON, so the status has to tell
-    throw error // the connection broke halfway
+    return unreachable(error) // the connection broke halfway
   })
   if (answer.confirm) throw new Unconfirmed(answer.error)
   if (response.status === 412) throw new Conflict(answer.error)

@@ -1,5 +1,6 @@
 // Calls into the simulator, which runs in a web worker or on the server.
-import { request } from './cluster.js'
+import { Rejected, request } from './cluster.js'
+import { messageOf } from '../shared/query.js'
 
 /**
  * Engine calls one of the simulator's functions, which internal/web/play lists, and throws any error that it returns.
@@ -17,7 +18,9 @@ export function engineOf(about) {
   addEventListener('pagehide', ({ persisted }) => { // the server keeps only a few runs, and a reload starts a new one
     if (!persisted) fetch('sim/close', { ...post, keepalive: true }).catch(() => {})
   })
-  return (name, ...args) => request(`sim/${name}`, { ...post, body: JSON.stringify(args) })
+  return (name, ...args) => request(`sim/${name}`, { ...post, body: JSON.stringify(args) }).catch(error => {
+    throw error instanceof Rejected ? error : new Error(`${messageOf(error)}; if it has stopped, start it and reload this page`)
+  })
 }
 
 /** @returns {Engine} */

@@ -45,8 +45,9 @@ export class History {
   /**
    * add appends a frame.
    * @param {Frame} frame
+   * @param {Moment} [shown] a moment that must not be dropped
    */
-  add(frame) {
+  add(frame, shown) {
     this.#addLog(frame.log ?? [])
     const before = this.moments[this.moments.length - 1]
     const pgs = this.#merge(frame, before)
@@ -62,7 +63,7 @@ export class History {
       reported: frame.status ? frame.time_ms : before?.reported ?? null,
     })
     if (before) this.moments[this.moments.length - 1].growth = growthOf(this.moments)
-    this.#thin()
+    this.#thin(shown)
   }
 
   /**
@@ -141,17 +142,24 @@ export class History {
     }
   }
 
-  /** thin drops expired moments, and most of those older than a minute that look like their predecessor. */
-  #thin() {
+  /**
+   * thin drops expired moments, and most of those older than a minute that look like their predecessor.
+   * @param {Moment} [shown]
+   */
+  #thin(shown) {
     const { moments, keep } = this
     if (keep === 0) return
     const now = moments[moments.length - 1].time
-    while (moments[0].time < now - keep) moments.shift()
+    while (moments[0].time < now - keep && moments[0] !== shown) moments.shift()
+    while (moments.length > 1 && moments[1].time < now - keep) {
+      moments.splice(1, 1)
+      moments[1].frame.gap = true
+    }
     const i = this.indexAt(now - minute)
     if (i < 2) return
     const [a, b, c] = moments.slice(i - 2, i + 1)
     const looks = (/** @type {Moment} */ m) => JSON.stringify([m.tally, m.frame.verdict.headline])
-    if (c.time - a.time < 3000 && !b.frame.gap && looks(a) === looks(b)) moments.splice(i - 1, 1)
+    if (b !== shown && c.time - a.time < 3000 && !b.frame.gap && looks(a) === looks(b)) moments.splice(i - 1, 1)
   }
 }
 

@@ -78,10 +78,6 @@ class Simulator {
     if (shown !== name) page.notices.push(`There is no lesson ${name}; showing ${shown}. “All lessons” lists the others.`)
     this.#seed = askedNumber(page, 'seed', whole, 1)
     page.showsAll = asksForAll(link)
-    for (const [key, only] of Object.entries({ show: 'all', cluster: 'story' })) {
-      const value = link.get(key) ?? only
-      if (value !== only) page.notices.push(`The URL has ${key}=${value}, but the only value is ${key}=${only}.`)
-    }
     if (!link.has('lesson') && !page.showsAll) { // going back to this address must not open a later lesson
       link.set('lesson', name)
       history.replaceState(null, '', `#${link}`)
@@ -247,7 +243,7 @@ class Simulator {
     return this.#inTurn(work).catch(error => {
       if (!this.#page) return
       this.#page.playing = false
-      this.#page.report('error', `The simulator failed: ${messageOf(error)}. If its server has stopped, start it and reload this page`)
+      this.#page.report('error', `The simulator failed: ${messageOf(error)}`)
     })
   }
 

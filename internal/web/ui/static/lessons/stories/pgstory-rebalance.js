@@ -46,7 +46,7 @@ function fillRange(m) {
 async function choose(tape) {
   /** @type {Listing} */
   const listing = await tape.page.source.call?.('objects', 'list', tape.pool, {})
-  if (listing.more) throw new Error(`the story cannot list all objects: ${listing.trouble ?? 'there are too many'}`)
+  if (listing.more || listing.blocked) throw new Error('the story cannot list all objects')
   const places = []
   for (const { name } of listing.objects) places.push(await tape.locate(name))
   return { places }
@@ -60,8 +60,8 @@ export const rebalance = {
   stride: 200_000,
   prediction: {
     question: 'A fourth host of the same size joins. How much of the stored data moves?',
-    options: ['None: it gets only new data', 'About a quarter to a third', 'Most of it'],
-    right: 1,
+    options: ['None: it gets only new data', 'Some, but less than half', 'Half or more'],
+    right: m => parseInt(cost(m, 'crush')) < 50 ? 1 : 2,
   },
   chapters: [
     {
