@@ -28,6 +28,7 @@ type disk struct {
 	failed          bool          // the disk reported an error, so the process must exit
 	decays          int           // how often PG metadata has been corrupted
 	corruptMetadata bool          // the metadata of some PG is corrupt
+	wasCorrupted    bool          // a fault has corrupted an object, which may have been repaired since
 	stale           bool          // the disk was rolled back, or is a clone
 	home            *Node         // the node that last ran an OSD from this disk, or that created it
 	work            diskWork

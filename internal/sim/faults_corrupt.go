@@ -86,6 +86,7 @@ func (inj *injector) corrupt(o *Node, key store.Key, corrupt corruptFunc) bool {
 	if _, err := o.Store().Stat(corruptKey(key)); !errors.Is(err, store.ErrNotFound) {
 		inj.budget.corrupted = append(inj.budget.corrupted, corruptObject{o, corruptKey(key), key.Name})
 	}
+	o.disk.wasCorrupted = true
 	inj.c.w.Note(o.name, "rots", key.String())
 	return true
 }

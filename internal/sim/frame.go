@@ -202,7 +202,7 @@ func processState(n *Node) view.State {
 
 // daemon returns the actual state of a daemon's process, disk and links.
 func (v *viewer) daemon(n *Node) view.Daemon {
-	d := view.Daemon{Name: n.name, State: processState(n)}
+	d := view.Daemon{Name: n.name, State: processState(n), Corrupted: n.disk != nil && n.disk.wasCorrupted}
 	switch {
 	case n.disk != nil && n.disk.stuck, n.member != nil && n.member.stuck:
 		d.Disk = "stuck"

@@ -47,7 +47,7 @@ func remedyAt(c *status.Check, step int) status.Remedy {
 	return status.Remedy{}
 }
 
-// Advise returns the health checks with advice that allows for partitions. It replaces advice to start a daemon that
+// Advise returns the health checks with advice that allows for injected faults. It replaces advice to start a daemon that
 // daemons shows to be partitioned. In labs and the simulator, the advice names only a lab's commands; elsewhere it
 // names both possibilities. A pool with too few failure domains comes first, because it
 // causes other checks.
@@ -98,6 +98,9 @@ func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 	for i := range checks {
 		c := &checks[i]
 		c.Next = slices.Clone(c.Next)
+		if c.Code == "OSD_TOO_MANY_REPAIRS" {
+			allowForCorruption(c, daemons)
+		}
 		if names := delayed(daemons); len(names) > 0 && c.Code == slowPingsCode && len(c.Next) > 1 {
 			reword(c, 1, "heal the links of "+listOf(names, "daemons")+", which an injected fault delays")
 		}
@@ -121,6 +124,27 @@ func reviseAdvice(checks []status.Check, daemons []Daemon) []status.Check {
 		}
 	}
 	return checks
+}
+
+// allowForCorruption replaces the advice to examine the disks that have returned corrupt data, if a fault has corrupted
+// each of them. Other checks say whether the data needs a repair.
+func allowForCorruption(c *status.Check, daemons []Daemon) {
+	var osds []string
+	for _, r := range c.Remedies {
+		osds = append(osds, r.Daemons...)
+	}
+	isUnexplained := func(name string) bool {
+		d := daemonNamed(daemons, name)
+		return d == nil || !d.Corrupted
+	}
+	if len(osds) == 0 || slices.ContainsFunc(osds, isUnexplained) {
+		return
+	}
+	names := listOf(osds, "OSDs")
+	r := status.Remedy{Kind: status.Await, Wait: "no disk needs replacing",
+		Reason: "the corruption was injected; to clear the warning, kill and start " + names}
+	c.Why = "an injected fault has corrupted data on " + names + ", and a checksum has caught it"
+	c.Next, c.Remedies, c.Commands = []string{r.Wait + ": " + r.Reason}, []status.Remedy{r}, nil
 }
 
 // shortPool returns a pool that has too few failure domains, and the index of the check that reports it. The index is -1

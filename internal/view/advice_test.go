@@ -166,3 +166,31 @@ func TestPresumedDaemons(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestAdviceAfterInjectedCorruption(t *testing.T) {
+	t.Parallel()
+	daemons := partitioned()
+	daemonNamed(daemons, "osd.3").Corrupted = true
+	for _, c := range []struct {
+		osds       []string // that have read corrupt data; older monitors do not say
+		isInjected bool
+	}{
+		{[]string{"osd.3"}, true},
+		{[]string{"osd.3", "osd.4"}, false},
+		{nil, false},
+	} {
+		s := cluster(func(s *status.Status) {
+			s.Health.Checks = []status.Check{{
+				Code: "OSD_TOO_MANY_REPAIRS", Severity: status.Warn, Why: "a disk is failing",
+				Next:     []string{"zeph osd stats 3", "run smartctl"},
+				Remedies: []status.Remedy{{Kind: status.Inspect}, {Step: 1, Daemons: c.osds}},
+			}}
+		})
+		v := JudgeFrame(&Frame{Status: s, Daemons: daemons})
+		for _, text := range []string{v.Detail, v.Next.Detail, strings.Join(Advise(s.Health.Checks, daemons)[0].Next, "; ")} {
+			if strings.Contains(text, "injected") != c.isInjected || (v.Next.Text == needsAction) == c.isInjected {
+				t.Errorf("with corrupt reads on %q: %q, %q", c.osds, v.Next.Text, text)
+			}
+		}
+	}
+}

@@ -78,6 +78,8 @@ type Daemon struct {
 	CutFrom []string `json:"cut_from,omitempty"` // daemons that it cannot reach, or that cannot reach it
 	Cut     Cut      `json:"cut,omitempty"`      // what that means for it; set by MarkSides
 	Delayed bool     `json:"delayed,omitempty"`  // a fault delays its messages
+	// Corrupted is set if a fault has ever corrupted data on its disk.
+	Corrupted bool `json:"corrupted,omitempty"`
 	// CutFromClients is set if a partition separates it from all clients. The simulator observes its clients instead.
 	CutFromClients bool `json:"cut_from_clients,omitempty"`
 	// Presumed is set outside labs and the simulator, where State is only inferred from the injected faults.

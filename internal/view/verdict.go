@@ -129,7 +129,7 @@ func headline(s *status.Status, daemons []Daemon) Verdict {
 	case agree(s) && !hasError(checks):
 		return Verdict{Level: Busy, Headline: "PGs are peering", Detail: "this takes a few seconds after a map change"}
 	case len(checks) > 0:
-		c := &checks[0]
+		c := &reviseAdvice(checks[:1], daemons)[0]
 		return Verdict{Level: levelOf(c.Severity), Headline: sentence(c.Summary), Detail: c.Why}
 	case !s.Known:
 		return Verdict{Level: Unknown, Headline: "The monitors are collecting reports"}

@@ -6,7 +6,7 @@ type Remedy struct {
 	Step int        `json:"step"` // index in Check.Next
 	Kind RemedyKind `json:"kind,omitempty"`
 
-	Daemons     []string `json:"daemons,omitempty"`       // for Revive, such as osd.3 or mon.a
+	Daemons     []string `json:"daemons,omitempty"`       // what the step is about, such as osd.3 or mon.a
 	MayBePaused bool     `json:"may_be_paused,omitempty"` // for Revive: they are silent, and no partition is ruled out
 	Wait        string   `json:"wait,omitempty"`          // for Await, such as "wait a few seconds"
 	Reason      string   `json:"reason,omitempty"`        // for Await: what the cluster is doing meanwhile

@@ -109,6 +109,22 @@ steps: [{at: 500ms, do: stop, osd: [1, 2]}]`, "t=2")
 	p.says("#found", "the search is incomplete. Pool sim: ")
 }
 
+func TestAdviceAfterInjectedCorruption(t *testing.T) {
+	p := openScenario(t, `
+cluster: {osds: 3, pg_num: 2}
+data: {objects: 4, size: 4KiB}
+workload: {writers: 0, readers: 0}
+steps:
+  - {at: 1s, do: rot, osd: 1}
+  - {at: 1500ms, do: scrub, deep: true, on: all pgs}
+  - {at: 3s, do: repair, on: all pgs}`, "t=7")
+	p.says("#verdict h1", "osd.1 has read corrupt data")
+	p.picture("repaired")
+	if got := p.text("#verdict"); !strings.Contains(got, "kill and start osd.1") || strings.Contains(got, "failing") {
+		t.Errorf("the verdict is %q", got)
+	}
+}
+
 func TestSearchInSeveralPools(t *testing.T) {
 	p := openScenario(t, `
 cluster: {osds: 3, pools: [{name: one, pg_num: 2}, {name: two, pg_num: 2}, {name: h1, pg_num: 1}]}

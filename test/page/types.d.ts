@@ -94,6 +94,7 @@ interface Daemon {
   cut_from?: string[]
   cut?: 'off' | 'partly' | 'opposite'
   delayed?: boolean
+  corrupted?: boolean
   cut_from_clients?: boolean
   presumed?: boolean
 }

@@ -80,7 +80,12 @@ func waitAdvice(wait, reason string) advice {
 // reviveAdvice returns advice to bring back OSDs.
 func reviveAdvice(text string, ids ...osdmap.OSDID) advice {
 	a := advice{text: text, Remedy: status.Remedy{Kind: status.Revive}}
-	for _, id := range ids[:min(len(ids), maxDetails)] {
+	return a.about(ids[:min(len(ids), maxDetails)])
+}
+
+// about adds the OSDs that a step concerns to its facts.
+func (a advice) about(ids []osdmap.OSDID) advice {
+	for _, id := range ids {
 		a.Daemons = append(a.Daemons, id.String())
 	}
 	return a
@@ -112,7 +117,7 @@ func (c *check) report() status.Check {
 		for _, command := range a.commands {
 			r.Commands = append(r.Commands, status.Command{Step: step, Text: command})
 		}
-		if a.Kind != "" || a.InLab != "" {
+		if a.Kind != "" || a.InLab != "" || a.Daemons != nil {
 			a.Step = step
 			r.Remedies = append(r.Remedies, a.Remedy)
 		}

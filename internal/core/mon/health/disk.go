@@ -82,7 +82,7 @@ func checkCorruptReads(v *softstate.View, pgs []pgWithState) *check {
 			"; a disk, cable or memory is failing",
 		Next: []advice{
 			run("zeph osd stats %d", first),
-			say("check the disk's error counters on the host of osd.%d: smartctl -a DEVICE", first),
+			say("check the disk's error counters on the host of osd.%d: smartctl -a DEVICE", first).about(ids),
 			say("if the disk is failing, drain and then replace it").run("zeph osd drain %d", first),
 			say("the warning clears when osd.%d restarts", first),
 		},
