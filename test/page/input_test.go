@@ -11,9 +11,12 @@ import (
 
 // ownTapClock is run in every page. It dates each tap a second after the previous one, or 100 ms if isQuick is set, so
 // that the machine's speed does not decide what is a double tap.
-const ownTapClock = `(now => Object.defineProperty(MouseEvent.prototype, 'timeStamp', {
-	get() { return this.dated ??= now += window.isQuick ? 100 : 1000 },
-}))(0)`
+const ownTapClock = `(now => {
+	addEventListener('click', tap => { tap.timeStamp }, { capture: true }) // dates the taps in their order
+	return Object.defineProperty(MouseEvent.prototype, 'timeStamp', {
+		get() { return this.dated ??= now += window.isQuick ? 100 : 1000 },
+	})
+})(0)`
 
 // twice repeats an input at once, but not before the first one has had the effect that a JavaScript expression describes.
 func (p *tab) twice(input func(), effect string) {

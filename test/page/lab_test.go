@@ -78,6 +78,7 @@ func TestLab(t *testing.T) {
 	t.Run("failed uploads", func(t *testing.T) { failedUploadsOnLab(t, l) })
 	t.Run("uncertain uploads", func(t *testing.T) { uncertainUploadsOnLab(t, l) })
 	t.Run("links", func(t *testing.T) { linksOnLab(t, l) })
+	t.Run("corruption", func(t *testing.T) { corruptionOnLab(t, l) })
 	t.Run("past", func(t *testing.T) { pastOnLab(t, l) })
 	t.Run("replay", func(t *testing.T) { replayOfLab(t, l) })
 	t.Run("copied advice", func(t *testing.T) { copiedAdviceOnLab(t, l) })
@@ -116,6 +117,25 @@ func TestLab(t *testing.T) {
 		p.exported("do: balancer")
 		addHostTwice(p, l)
 	})
+}
+
+// corruptionOnLab corrupts a block, finds and repairs it, and follows the advice about the warning that remains.
+func corruptionOnLab(t *testing.T, l *lab) {
+	p := newTab(t, 1366, 768)
+	p.open(l.link())
+	p.settles(6, 32)
+	p.choose("osd.4")
+	p.act(".faults", "Corrupt a block", "is corrupt")
+	p.act("#tools", "Deep-scrub all PGs", "are being scrubbed")
+	p.act("#tools", "Repair PGs", "^Repairing")
+	p.says("#verdict", "osd.4 has read corrupt data[^]*Safe[^]*kill and start osd.4")
+	p.picture("repaired")
+	if health := l.zeph("--cluster", l.clusterFile(), "health", "detail"); strings.Contains(health, "smartctl") {
+		t.Errorf("zeph health detail blames the disk:\n%s", health)
+	}
+	p.act(".faults", "Kill", "has been killed")
+	p.act(".faults", "Start", "has been started")
+	p.says("#verdict h1", "^All is well")
 }
 
 // pastOnLab checks that no button acts while the view is paused or shows the past.

@@ -31,6 +31,7 @@
 //	replay_steps.go the steps that repeat the history of the cluster's faults
 //	replay_shape.go the cluster on which that scenario starts
 //	objects.go    the placement of objects, and access to a lab's objects
+//	objects_list.go lists a pool without waiting for its blocked PGs
 //	objects_limits.go the turns and memory of requests for objects
 //	truth.go      the actual state of a lab's processes, regardless of what the monitors know
 //	faults.go     the injected faults, and what they imply for the daemons; the services of Compose
