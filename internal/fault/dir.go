@@ -79,9 +79,9 @@ func (d Dir) Renew(faults []Fault, lease time.Duration) error {
 	})
 }
 
-// End ends faults that List has returned or Start was given, if they are still active. If the Side of a listed fault has
-// been narrowed, it continues for the other daemons. For a fault that the gates do not make, End only records what the
-// caller has done.
+// End ends faults that List has returned or Start was given, if they are still active. If the Side of a listed fault
+// has been narrowed, it continues for the other daemons. For a fault that the gates do not make, End only records what
+// the caller has done.
 func (d Dir) End(faults []Fault) error {
 	return d.change(func(l *ledger) error {
 		for _, f := range faults {
@@ -99,8 +99,8 @@ func (d Dir) EndAll(matches func(*Fault) bool) error {
 	})
 }
 
-// Clear ends all faults, including the faults of a run, and starts a new history. It works on a full disk, and if a file
-// is corrupt.
+// Clear ends all faults, including the faults of a run, and starts a new history. It works on a full disk, and if a
+// file is corrupt.
 func (d Dir) Clear() error {
 	err := d.change(func(l *ledger) error {
 		l.endAll(func(*Fault) bool { return true }, healed)

@@ -57,8 +57,9 @@ var (
 // Fault is something that is broken on purpose: the links between two groups of daemons, or the process or disk of a
 // daemon.
 type Fault struct {
-	// Verb is one of the constants. It may also be rot, or a fault that reconfigures a daemon of a chaos run's own cluster:
-	// eio, fill, leave, point, repeat, replace, twin or wall. Nobody can heal these by hand, so they are not listed.
+	// Verb is one of the constants. It may also be rot, or a fault that reconfigures a daemon of a chaos run's own
+	// cluster: eio, fill, leave, point, repeat, replace, twin or wall. Nobody can heal these by hand, so they are not
+	// listed.
 	Verb string   `json:"verb,omitempty"`
 	Side []string `json:"side"` // daemon names, such as osd.3
 	// From is the other side of a network fault: daemon names, Others or Clients. If empty, it is Others and Clients.
@@ -75,7 +76,8 @@ type Fault struct {
 	// Text is the start of the object that rot corrupts, or the PG state in which point crashes an OSD.
 	Text string `json:"text,omitempty"`
 	Data []byte `json:"-"` // the block that rot looks for on the disk; if nil, it looks for Text
-	// InFilter has the packet filter make a partition or delay instead of the gates. Other network faults always need it.
+	// InFilter has the packet filter make a partition or delay instead of the gates. Other network faults always need
+	// it.
 	InFilter bool `json:"in_filter,omitempty"`
 
 	Since time.Time `json:"since,omitzero"`   // by the daemons' clock; set when the fault is listed
@@ -186,8 +188,8 @@ func (f *Fault) actsLike(g *Fault) bool {
 }
 
 // Replaces reports whether starting f ends an older fault. A partition or delay replaces one between the same sides, in
-// the directions that it covers, except in a chaos run, which ends each of its faults separately. A kill or stop replaces
-// whatever was wrong with that process.
+// the directions that it covers, except in a chaos run, which ends each of its faults separately. A kill or stop
+// replaces whatever was wrong with that process.
 func (f *Fault) Replaces(old *Fault) bool {
 	switch {
 	case f.EndsProcess():

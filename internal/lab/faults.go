@@ -65,8 +65,8 @@ func (s *state) isInEffect(f *fault.Fault) bool {
 	return !d.hasExited() && d.isDiskHeld()
 }
 
-// Inject makes and lists a fault in the packet filter, or in the process or disk of one daemon. In contrast, Kill, Stop,
-// Pause, Hang and Slow leave no trace of who has caused the failure.
+// Inject makes and lists a fault in the packet filter, or in the process or disk of one daemon. In contrast, Kill,
+// Stop, Pause, Hang and Slow leave no trace of who has caused the failure.
 func (l *Lab) Inject(ctx context.Context, f fault.Fault) (err error) {
 	switch {
 	case f.IsFiltered():

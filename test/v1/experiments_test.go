@@ -91,8 +91,8 @@ func TestAbandonedRun(t *testing.T) {
 	abandonRun(t, previous.programs(t), state).checkClean(state)
 }
 
-// TestInjectedFaults has the previous release inject each kind of fault into its lab. The current zeph must list and heal
-// them all while that release's daemons are still running.
+// TestInjectedFaults has the previous release inject each kind of fault into its lab. The current zeph must list and
+// heal them all while that release's daemons are still running.
 func TestInjectedFaults(t *testing.T) {
 	begin(t)
 	old, now, state := previous.programs(t), current.programs(t), t.TempDir()

@@ -198,7 +198,7 @@ func healCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return errors.Join(errUndo, err)
 			}
-			report := healedFaults{shown(result.Healed), shown(result.Removed), result.Run, shown(withoutHidden(a, left))}
+			report := healedFaults{shown(result.Healed), shown(result.Removed), result.Run, shown(withoutHidden(a, left)), result.WasCorrupt}
 			return errors.Join(errUndo, a.Print(report))
 		}))
 	cmd.Long = short + `.

@@ -111,10 +111,16 @@ type healedFaults struct {
 	Removed []fault.Fault `json:"removed,omitempty"`
 	Run     string        `json:"abandoned_run,omitempty"`
 	Left    []fault.Fault `json:"left"`
+
+	WasCorrupt bool `json:"was_corrupt,omitempty"`
 }
 
 func (h healedFaults) WriteText(w *bufio.Writer) {
-	if len(h.Healed)+len(h.Removed) == 0 && h.Run == "" {
+	switch {
+	case h.WasCorrupt:
+		fmt.Fprintln(w, "the corrupt list of faults was removed, which ends all network faults; check zeph status for "+
+			"daemons that are still down")
+	case len(h.Healed)+len(h.Removed) == 0 && h.Run == "":
 		fmt.Fprintln(w, "nothing was healed, because "+h.whyNothing())
 	}
 	for _, f := range h.Healed {

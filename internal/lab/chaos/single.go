@@ -82,6 +82,8 @@ type Healed struct {
 	Healed  []fault.Fault
 	Removed []fault.Fault // their daemons are no longer part of the cluster, and were not started
 	Run     string        // the directory of an abandoned chaos run that was undone; empty if there was none
+
+	WasCorrupt bool // the list was corrupt, so Deployment.Release has undone what it could instead
 }
 
 // Heal ends the faults that concern the selected daemons, or all if there are no words. A word means what it meant when
@@ -89,7 +91,8 @@ type Healed struct {
 func (u *UserCluster) Heal(ctx context.Context, words ...string) (result Healed, err error) {
 	active, err := u.Faults(ctx)
 	if errors.Is(err, fault.ErrCorrupt) && len(words) == 0 {
-		return result, u.Release(ctx)
+		err := u.Release(ctx)
+		return Healed{WasCorrupt: err == nil}, err
 	}
 	if err != nil {
 		return result, err

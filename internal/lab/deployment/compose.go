@@ -17,8 +17,8 @@ import (
 )
 
 // Compose is the Deployment of a Compose project. It is controlled through the engine alone, so Compose's version does
-// not matter. The engine applies no restart policy to a container that it was told to kill or stop, and applies it again
-// after the next start. The journal of a chaos run stores the exported fields.
+// not matter. The engine applies no restart policy to a container that it was told to kill or stop, and applies it
+// again after the next start. The journal of a chaos run stores the exported fields.
 type Compose struct {
 	Project string `json:"project"`
 	Engine  string `json:"engine"` // the engine's id; needed only with Pinned
@@ -48,9 +48,9 @@ type Pin struct {
 // only change the faults of the gates.
 func InContainer(dir fault.Dir) *Compose { return &Compose{isInside: true, list: dir} }
 
-// OwnProject returns the Deployment of a project that a chaos run creates. It acts on the containers' packets, processes
-// and volumes from the host, so it allows more faults, and keeps their list in dir. daemonOf returns the name of the
-// daemon that a service runs, or "".
+// OwnProject returns the Deployment of a project that a chaos run creates. It acts on the containers' packets,
+// processes and volumes from the host, so it allows more faults, and keeps their list in dir. daemonOf returns the name
+// of the daemon that a service runs, or "".
 func OwnProject(project, dir string, daemonOf func(service string) string) *Compose {
 	return &Compose{Project: project, ownDir: dir, list: fault.Dir(dir), daemonOf: daemonOf}
 }

@@ -11,10 +11,10 @@ import (
 	"zeph/internal/lab"
 )
 
-// The network faults of OwnProject are rules in the DOCKER-USER chain of the host's packet filter, which the container engine
-// never modifies. Packets between containers on the same network traverse that chain as they cross a bridge on the
-// host. A container has an address in each of its networks, and may get a new one when it restarts, so the rules are
-// regenerated after a restart. A client that runs in a daemon's network namespace shares that daemon's addresses.
+// The network faults of OwnProject are rules in the DOCKER-USER chain of the host's packet filter, which the container
+// engine never modifies. Packets between containers on the same network traverse that chain as they cross a bridge on
+// the host. A container has an address in each of its networks, and may get a new one when it restarts, so the rules
+// are regenerated after a restart. A client that runs in a daemon's network namespace shares that daemon's addresses.
 
 // checkBridgeFilter returns an error if bridged packets bypass the packet filter.
 func checkBridgeFilter() error {

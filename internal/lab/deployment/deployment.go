@@ -11,8 +11,8 @@ import (
 	"zeph/internal/run/realtime"
 )
 
-// Deployment is what runs a cluster's daemons. Its methods may be called concurrently, except for Inject and Undo on the
-// same daemon.
+// Deployment is what runs a cluster's daemons. Its methods may be called concurrently, except for Inject and Undo on
+// the same daemon.
 type Deployment interface {
 	fmt.Stringer
 
@@ -38,8 +38,8 @@ type Deployment interface {
 	CheckGates(daemons []string) error
 	// Inject makes and lists a fault that the gates do not make. Only a network fault may have several daemons.
 	Inject(ctx context.Context, f fault.Fault) error
-	// Undo undoes Inject, and returns nil if the fault is no longer active. After a run's kill or stop, it waits until the
-	// daemon is ready, but does not block other daemons from starting, because an OSD needs the monitors.
+	// Undo undoes Inject, and returns nil if the fault is no longer active. After a run's kill or stop, it waits until
+	// the daemon is ready, but does not block other daemons from starting, because an OSD needs the monitors.
 	Undo(ctx context.Context, f fault.Fault) error
 	// Release ends all faults that leave their daemons running, whoever has injected them, even if the list is corrupt.
 	Release(ctx context.Context) error

@@ -22,8 +22,8 @@ import (
 // directory. The journal of a chaos run stores the exported fields.
 type Lab struct {
 	Dir string `json:"dir"`
-	// Stores maps daemons to the ids of their stores. Unless it is nil, every other daemon counts as removed, because the
-	// user may have replaced a disk or the whole lab.
+	// Stores maps daemons to the ids of their stores. Unless it is nil, every other daemon counts as removed, because
+	// the user may have replaced a disk or the whole lab.
 	Stores map[string]string `json:"stores"`
 
 	queues queues

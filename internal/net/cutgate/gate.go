@@ -33,8 +33,8 @@ func (g *gate) roundTrip(p *peer) effect {
 	return effect{out.isBlocked || in.isBlocked, out.delay + in.delay}
 }
 
-// effectOf combines the faults between a sender and a receiver. Delays do not add up, because a step that delays a group
-// from itself names each link twice.
+// effectOf combines the faults between a sender and a receiver. Delays do not add up, because a step that delays a
+// group from itself names each link twice.
 func effectOf(faults []fault.Fault, sender, receiver string) effect {
 	var e effect
 	if sender == "" || receiver == "" {

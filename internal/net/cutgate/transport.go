@@ -13,8 +13,8 @@ import (
 // dialTimeout is how long a dial waits for a partition to heal. It matches the default of zmq.Settings.DialTimeout.
 const dialTimeout = 4 * time.Second
 
-// Wrap puts a gate in front of a transport if fault.DirEnv is set. daemon is this process's name, such as osd.3, or empty if
-// the process only talks to a daemon.
+// Wrap puts a gate in front of a transport if fault.DirEnv is set. daemon is this process's name, such as osd.3, or
+// empty if the process only talks to a daemon.
 func Wrap(t messenger.Transport, daemon string) messenger.Transport {
 	dir := fault.Dir(os.Getenv(fault.DirEnv))
 	if dir == "" || daemon == "" {

@@ -41,8 +41,8 @@ func TestEveryPeerMessageIsHandled(t *testing.T) {
 	}
 }
 
-// TestEveryFaultIsUndone fails for a fault that a deployment or chaos target injects, but that its Undo ignores. A run would report
-// such a fault as healed.
+// TestEveryFaultIsUndone fails for a fault that a deployment or chaos target injects, but that its Undo ignores. A run
+// would report such a fault as healed.
 func TestEveryFaultIsUndone(t *testing.T) {
 	permanent := []string{"leave", "replace", "rot"}
 	for _, file := range []string{

@@ -14,16 +14,16 @@ import (
 	"zeph/pkg/client"
 )
 
-// A replay has two sources. The faults come from the history of the cluster's list, so it does not matter who has injected
-// or healed them, or how. The web UI records its other steps itself.
+// A replay has two sources. The faults come from the history of the cluster's list, so it does not matter who has
+// injected or healed them, or how. The web UI records its other steps itself.
 
 const (
 	firstStep = 3 * time.Second // offset of a scenario's first step; gives its clients time to start
 	maxSteps  = 250             // number of recent steps kept, apart from faults
 )
 
-// taken records the web UI's steps that are not faults. It keeps them beside the list of faults if there is one, so that
-// they outlast this process.
+// taken records the web UI's steps that are not faults. It keeps them beside the list of faults if there is one, so
+// that they outlast this process.
 type taken struct {
 	dir fault.Dir // empty if the cluster has no list of faults
 
@@ -73,7 +73,8 @@ func (t *taken) hasShape() bool {
 	return r.Latest != nil
 }
 
-// noteShape reads the layout if that is possible, and stores it for an export at a time when the monitors have no quorum.
+// noteShape reads the layout if that is possible, and stores it for an export at a time when the monitors have no
+// quorum.
 func (a *actions) noteShape(ctx context.Context, cluster *client.Client) *shape {
 	ctx, cancel := context.WithTimeout(ctx, monTimeout)
 	defer cancel()

@@ -14,8 +14,8 @@ import (
 // cluster may be used for weeks, and the simulator would have to sit through them.
 const longestQuiet = time.Hour
 
-// replay turns a cluster's history into the steps of a scenario. It follows which faults those steps leave active in the
-// simulator, and adds whichever step makes the next change.
+// replay turns a cluster's history into the steps of a scenario. It follows which faults those steps leave active in
+// the simulator, and adds whichever step makes the next change.
 type replay struct {
 	steps   []scenario.Step
 	leftOut []string // the faults that the simulator cannot inject
@@ -66,8 +66,8 @@ func newReplay(active []fault.Fault, ended []fault.Ended, taken []takenStep) *re
 	return r
 }
 
-// momentsOf returns the history in order. The list keeps only what is left of a fault, and the parts that have ended, so
-// its whole side is their sum.
+// momentsOf returns the history in order. The list keeps only what is left of a fault, and the parts that have ended,
+// so its whole side is their sum.
 func momentsOf(active []fault.Fault, ended []fault.Ended, taken []takenStep) (all []moment) {
 	parts := slices.Clone(active)
 	for _, e := range ended {

@@ -42,8 +42,8 @@ func InContainer(dir fault.Dir) *Interactive {
 // The step verbs that Interactive supports: operatorVerbs work on any cluster, and faultVerbs need a lab.
 var operatorVerbs, faultVerbs = verbsByHand()
 
-// labVerbs lists the verbs that Interactive supports in addition to those marked ByHand in scenario.Verbs. They require a
-// lab, even the ones that are plain operator commands.
+// labVerbs lists the verbs that Interactive supports in addition to those marked ByHand in scenario.Verbs. They require
+// a lab, even the ones that are plain operator commands.
 var labVerbs = []string{"add", "balancer", "create", "drain", "pool", "rot", "weight"}
 
 // verbsByHand returns the step verbs that can be used interactively, in two lists: operator commands, which work on any

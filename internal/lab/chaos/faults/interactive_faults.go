@@ -19,7 +19,8 @@ var gateVerbs = []string{"cut", "delay", "heal"}
 // listedVerbs are the verbs that takeFault executes.
 var listedVerbs = slices.Concat(gateVerbs, []string{"kill", "pause", "refuse", "slow", "stick", "stop"})
 
-// IsInFaultHistory reports whether the effect of a step with a verb shows in the history of the cluster's list of faults.
+// IsInFaultHistory reports whether the effect of a step with a verb shows in the history of the cluster's list of
+// faults.
 func IsInFaultHistory(verb string) bool {
 	return slices.Contains(listedVerbs, verb) || verb == "start" || verb == "resume"
 }

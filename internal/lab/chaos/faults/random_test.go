@@ -45,8 +45,8 @@ func (f flapping) LastSample() record.Sample {
 	return record.Sample{Up: []int{1, 2, 0}[:3-f.now()/f.every%2]}
 }
 
-// inVirtualTime calls strike in virtual time, passing it a randomFaults (the random fault tracker) for three healthy OSDs.
-// It returns the times at which faults were injected, and the randomFaults.
+// inVirtualTime calls strike in virtual time, passing it a randomFaults (the random fault tracker) for three healthy
+// OSDs. It returns the times at which faults were injected, and the randomFaults.
 func inVirtualTime(t *testing.T, strike func(context.Context, *randomFaults)) (done []time.Duration, rf *randomFaults) {
 	t.Helper()
 	file, err := record.CreateLines(filepath.Join(t.TempDir(), record.FaultsFile))

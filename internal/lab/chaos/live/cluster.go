@@ -119,7 +119,8 @@ func (c *Cluster) findDaemons(ctx context.Context, s *snapshot) error {
 // checkNoFaults rejects a cluster in which the user has injected faults, which a run could not tell from its own.
 func (c *Cluster) checkNoFaults(ctx context.Context) error {
 	listed, _ := c.Faults(ctx) // a cluster without gates can still run other faults, and Can explains the error
-	// A daemon that has exited is either marked out, and then takes no part, or fails the checks of the cluster's health.
+	// A daemon that has exited is either marked out, and then takes no part, or fails the checks of the cluster's
+	// health.
 	if faults := fault.Matching(listed, func(f *fault.Fault) bool { return !f.EndsProcess() }); len(faults) > 0 {
 		return fmt.Errorf("the cluster already has a fault (%v): end it first with %s", faults[0], fault.HealCommand)
 	}

@@ -1,6 +1,6 @@
 // Package live is the chaos target "running": a lab or Compose project that the user has started and keeps data in.
 //
-//	Open ──▶ the user confirms ──▶ Up ──▶ Inject, Command   ──▶ Mend ──▶ CheckObjects ──▶ Down
+//	Open ──▶ the user confirms ──▶ Up ──▶ Inject, Command ────▶ Mend ──▶ CheckObjects ──▶ Down
 //	  │                             │            │                                          │
 //	  checks, changes nothing       └────────────┴──▶ journal ◀── Clean, after a crash      removes the pools
 //

@@ -1,6 +1,6 @@
-// Package targets starts the clusters of real processes that chaos runs use. A Target is a deployment.Deployment that can
-// also create and remove a scenario's cluster, and that adds the faults which reconfigure a daemon. The caller decides
-// which faults to inject, and when.
+// Package targets starts the clusters of real processes that chaos runs use. A Target is a deployment.Deployment that
+// can also create and remove a scenario's cluster, and that adds the faults which reconfigure a daemon. The caller
+// decides which faults to inject, and when.
 //
 //	lab       local processes on loopback
 //	netns     the same, each in a network namespace

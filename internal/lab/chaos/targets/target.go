@@ -17,8 +17,8 @@ import (
 )
 
 // Target is a deployment that a run creates, uses and removes: a lab, containers, or processes in network namespaces.
-// Unlike a plain deployment, it also injects the faults of the gates, and marks each fault as the run's. An error of type
-// Notice from Inject means that the injection has succeeded.
+// Unlike a plain deployment, it also injects the faults of the gates, and marks each fault as the run's. An error of
+// type Notice from Inject means that the injection has succeeded.
 //
 // A target is tied to a directory, where it stores what it needs to find its processes again. After a crash, another
 // process can open a target for the same directory and undo everything.
