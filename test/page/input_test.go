@@ -36,17 +36,22 @@ func (p *tab) doubleTap(element, effect string) {
 	p.twice(func() { p.do(chromedp.MouseClickXY(x, y)) }, effect)
 }
 
+// stretch makes buttons cover the screen, so that a second tap hits one of them however the text has moved.
+func (p *tab) stretch(selector string) {
+	p.t.Helper()
+	eval[any](p, `{
+		const sheet = new CSSStyleSheet()
+		sheet.replaceSync('`+selector+` { position: fixed !important; inset: 0; z-index: 99; width: 100vw }')
+		document.adoptedStyleSheets = [sheet]
+	} null`)
+}
+
 // TestDoubleTap double-taps the buttons of a story. The second tap must have no effect, whatever it hits.
 func TestDoubleTap(t *testing.T) {
 	p := newTab(t, 390, 740)
 	p.follow(serveSimulator(t).URL + "#lesson=one-write")
 	const next = `document.querySelector('#story-continue')`
-	// The buttons are stretched over each other, so that the second tap hits one at any size of the text.
-	eval[any](p, `{
-		const sheet = new CSSStyleSheet()
-		sheet.replaceSync('#story-continue, .options button:last-child { position: fixed !important; inset: 0; z-index: 99; width: 100vw }')
-		document.adoptedStyleSheets = [sheet]
-	} null`)
+	p.stretch("#story-continue, .options button:last-child")
 	waitsAt := func(position string) string {
 		return `document.querySelector('.pg-story.waiting:not(.closing) .pg-chapter small')?.innerText.startsWith('` + position + ` of')`
 	}
@@ -76,10 +81,17 @@ func TestDoubleTap(t *testing.T) {
 // button that steps through values.
 func TestDoubleTapOnAButtonThatIsReplaced(t *testing.T) {
 	p := openScenario(t, "cluster: {osds: 3, pg_num: 2}\nworkload: {writers: 0, readers: 0}", "t=1&osd=1")
+	eval[any](p, `{
+		window.pressed = []
+		document.addEventListener('click', tap => pressed.push(tap.target.closest('button')?.innerText), { capture: true })
+	} null`)
+	p.stretch(".faults button:first-child")
 	p.doubleTap(button(".faults", "Kill"), button(".faults", "Start"))
+	p.stretch("#player [aria-label^=speed]")
 	p.doubleTap(button("#player", "speed 1×"), button("#player", "speed 4×"))
-	p.wait(`document.querySelector('#player [aria-label="speed 16"]')`)
-	p.act(".faults", "Start", "has been started")
+	if got := eval[string](p, `pressed.join()`); got != "Kill,speed 1×,speed 4×" {
+		t.Errorf("the taps have pressed %s", got)
+	}
 }
 
 // TestKeysOfAControl checks that a key which the focused control uses is not also a shortcut.
