@@ -82,6 +82,7 @@ type Cluster struct {
 	laterPools      []string         // names of the pools that steps create; the workload does not use them
 	longestSetLease time.Duration    // longest read_lease_interval set on any pool during the run
 	atlas           *placement.Atlas // shared by all OSDs, so that each mapping is computed only once
+	ring            osd.Ring         // likewise
 	placementTable  *placement.Table // mappings in the newest map; nil until computed
 	splits          splits
 

@@ -36,7 +36,7 @@ type Options struct {
 	// Mixed lets the seed add features to the run, alone and together: fast recovery, an erasure pool, snapshots, PG
 	// splits, the balancer, watchers, partial writes, late replies, contending clients, the operator's mistakes,
 	// clocks that are wrong by years, and a slow link. Every eighth seed gets all of them.
-	// About a third of all seeds configure the cores as the daemons do.
+	// About a third of all seeds configure the cores as the daemons do, and every thirteenth has 13 to 24 OSDs.
 	Mixed bool
 	// Operator generates the scenario from the seed: an operator overlaps and undoes changes to a cluster with the
 	// balancer, which must then settle. It is ignored if Scenario is set.
@@ -78,6 +78,7 @@ func (o *Options) settings() settings {
 	}
 	given, features := *o, newMix(o.Seed)
 	if o.Mixed {
+		features.pickLargeCluster(&given)
 		features.pickFirstPool(&given)
 	}
 	s := draw(given)

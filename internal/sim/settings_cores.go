@@ -60,7 +60,7 @@ func (c *Cluster) osdConfig(id int, addrs []osdmap.Addr, s Start) osd.Config {
 	cfg.Settings.HeartbeatInterval, cfg.Settings.HeartbeatGrace = c.cfg.Heartbeat, c.cfg.Grace
 	cfg.Settings.PG = c.cfg.PG
 	cfg.LogBytes, cfg.MaxPGs = c.cfg.logBudget(id), c.maxPGs[id]
-	cfg.Atlas, cfg.Rare = c.atlas, c.countRareState
+	cfg.Atlas, cfg.Ring, cfg.Rare = c.atlas, &c.ring, c.countRareState
 	if c.cfg.Hardware != nil {
 		cfg.Buffer = c.osds[id].shardBuffer
 	}

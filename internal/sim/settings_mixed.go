@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -46,6 +47,20 @@ func (m mix) pickFirstPool(o *Options) {
 			o.Erasure = codesWithin(o.OSDs - 1) // leave a spare, in case the run ends with a lost OSD
 		}
 	}
+}
+
+// largeEvery is the distance between two seeds that get a large cluster. It is prime, so some of them get every feature.
+const largeEvery = 13
+
+// pickLargeCluster gives some seeds so many OSDs that they do not ping all of their peers (protocol 15.17), and enough
+// PGs that most faults hit one. It leaves alone what the options describe.
+func (m mix) pickLargeCluster(o *Options) {
+	if o.Seed%largeEvery != largeEvery-1 || o.Scenario != nil || o.OSDs != 0 {
+		return
+	}
+	r := core.RandFor(o.Seed, "draw/large")
+	o.OSDs = core.MaxSmallCluster + pick(r, 1, 4, 8, 12)
+	o.PGs = cmp.Or(o.PGs, pick(r, 8, 16))
 }
 
 // addFeatures adds features to a run's settings.

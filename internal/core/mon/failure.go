@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/internal/core"
 	"zeph/internal/core/mon/softstate"
 	"zeph/internal/text/units"
 	"zeph/pkg/crush"
@@ -39,7 +40,7 @@ func (l *leader) markReportedDown(v *softstate.View) {
 	if v.Map.Has(osdmap.FlagNoDown) {
 		return
 	}
-	j := reportCheck{View: v}
+	j := reportCheck{View: v, isLarge: core.IsLarge(v.Map)}
 	j.findUnreachable()
 	// OSDs that are already queued to be marked down. Skipping them avoids formatting the reason again on every failure
 	// report.
@@ -53,6 +54,9 @@ func (l *leader) markReportedDown(v *softstate.View) {
 		if !queued[id] {
 			s := v.OSDs[id]
 			why := "reported by " + j.describe(s)
+			if j.leaderAgrees(id) {
+				why += ", and no beacon for " + units.TenthsText(j.Now.Mono-j.LastContact(s))
+			}
 			l.enqueue(&markDown{osd: id, gid: s.GID, why: why, how: strongestReason(s)}, gathered)
 		}
 	}
@@ -61,6 +65,7 @@ func (l *leader) markReportedDown(v *softstate.View) {
 // reportCheck evaluates all failure reports to decide which OSDs are unreachable.
 type reportCheck struct {
 	*softstate.View
+	isLarge   bool           // see core.IsLarge
 	confirmed []osdmap.OSDID // OSDs confirmed as unreachable; reports sent by them are ignored
 }
 
@@ -123,6 +128,9 @@ func (j *reportCheck) firstReport(id osdmap.OSDID) time.Duration {
 func (j *reportCheck) hasEnoughReports(id osdmap.OSDID) bool {
 	s := j.OSDs[id]
 	needed := j.reportersNeeded(id)
+	if needed > 1 && j.leaderAgrees(id) {
+		needed--
+	}
 	var domains []crush.ItemID
 	for _, r := range s.Reports {
 		if d := j.Tree.Domain(r.From, j.Settings.ReporterLevel); j.isValid(s, r) && !slices.Contains(domains, d) {
@@ -132,6 +140,18 @@ func (j *reportCheck) hasEnoughReports(id osdmap.OSDID) bool {
 		}
 	}
 	return false
+}
+
+// leaderAgrees reports whether the leader counts as one of the reporters of an OSD, because it has missed the OSD's
+// beacons for most of the time that the reports cover (protocol 15.18). In a large cluster, few OSDs ping an idle one,
+// and all but one of them may have failed with it.
+func (j *reportCheck) leaderAgrees(id osdmap.OSDID) bool {
+	if !j.isLarge {
+		return false
+	}
+	silence := j.Now.Mono - j.LastContact(j.OSDs[id])
+	isBeaconOverdue := silence >= j.Settings.BeaconInterval*3/2
+	return isBeaconOverdue && silence >= (j.Now.Mono-j.firstReport(id))*3/4
 }
 
 // isValid reports whether a failure report counts. The reporter must itself be up and reachable, and must have repeated

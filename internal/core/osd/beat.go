@@ -28,6 +28,8 @@ type heartbeats struct {
 		of   *osdmap.Map
 		osds []osdmap.OSDID // this OSD's neighbors, computed from the osdmap in near.of
 	}
+	reporters int // mon_osd_min_down_reporters, or 0 if it has its default
+
 	graces []wire.PeerGrace // longer grace periods for flapping peers, set by the leader
 	late   lateness         // extends the grace periods
 	cutOff bool             // traffic to most peers is being lost; see isCutOff
@@ -39,6 +41,9 @@ type heartbeats struct {
 type peer struct {
 	id  osdmap.OSDID
 	gid wire.GID
+
+	// In a large cluster, the pings go on until both of these times have passed; see needs.
+	usedUntil, neighbourUntil time.Duration
 
 	next      time.Duration // when the next ping is due
 	pinged    time.Duration // when the last ping was sent
@@ -263,6 +268,9 @@ func (h *heartbeats) weighted(change, pause time.Duration) time.Duration {
 // unreachable handles a failed connection. If connections to two of the peer's ports are refused, the daemon must have
 // exited, so the peer is reported without waiting for the grace period.
 func (h *heartbeats) unreachable(ev core.Unreachable) {
+	if ev.Refused { // its neighbors may have failed with it
+		h.use(ev.To)
+	}
 	id, ok := osdOf(ev.To.Entity)
 	p := h.peer(id)
 	if !ok || !ev.Refused || p == nil || ev.To.GID != p.gid {

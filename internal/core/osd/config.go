@@ -69,6 +69,7 @@ type Config struct {
 	// Atlas caches decoded osdmaps and their PG mappings, and may be shared by OSDs on the same goroutine. If it is
 	// nil, the OSD creates its own.
 	Atlas *placement.Atlas
+	Ring  *Ring // likewise
 }
 
 // Validate returns all errors in the configuration.

@@ -3,6 +3,7 @@ package osd
 import (
 	"bytes"
 	"slices"
+	"strconv"
 
 	"zeph/internal/core"
 	"zeph/pkg/store"
@@ -30,6 +31,16 @@ func (s *clusterSettings) apply(r *wire.BeaconReply) bool {
 	s.set, s.fromMons, s.version = set, r.Settings, r.Config
 	s.sched.Profile = profileNamed(set.RecoveryProfile)
 	return true
+}
+
+// minReporters returns the highest value of mon_osd_min_down_reporters that is set for any monitor, or 0 if none is.
+func minReporters(all *wire.AllSettings) (most int) {
+	for _, s := range all.Set {
+		if n, err := strconv.Atoi(s.Value); err == nil && s.Name == "mon_osd_min_down_reporters" {
+			most = max(most, n)
+		}
+	}
+	return most
 }
 
 // keep persists the cluster-wide settings from a beacon reply if they have changed.

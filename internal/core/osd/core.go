@@ -65,7 +65,7 @@ func New(cfg Config) *Core {
 	c.beats = &heartbeats{env: c.env, mons: c.mons, fetch: c.fetch, pgs: c.pgs, rand: core.RandFor(cfg.Seed, cfg.ID.String()+"/heartbeat")}
 	c.ports = &portTester{env: c.env}
 	c.commits = &commits{env: c.env}
-	c.leases = &leases{env: c.env, beats: c.beats}
+	c.leases = &leases{env: c.env, pgs: c.pgs, beats: c.beats, told: map[osdmap.OSDID]toldSpace{}}
 	c.asks = &asks{env: c.env, mons: c.mons, fetch: c.fetch}
 	c.reservations = &reservations{env: c.env, notify: c.later}
 	c.gate = &gate{env: c.env, keys: newKeys(cfg.HasKey)}

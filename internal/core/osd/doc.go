@@ -17,7 +17,7 @@
 //	messages.go    compares a sender's epoch with the OSD's own
 //	clients.go     admits a client's operation
 //	pgs.go         passes events to a PG
-//	neighbours.go  chooses the peers to ping
+//	peers.go       chooses the peers to ping
 //	beat.go        pings them, and recognizes a failure
 //	report.go      reports that failure to the monitors
 //	maps.go        stores a new osdmap before the OSD acts on it
@@ -48,11 +48,13 @@
 //	maps             maps.go                           stores, activates and trims osdmaps
 //	mapServer        serve.go                          serves osdmaps to peers
 //	fetcher          fetch.go, outdated.go             fetches osdmaps; detects monitors with stale maps
-//	heartbeats       beat.go, neighbours.go, paths.go  which OSDs to ping, and the pings (protocol 15)
+//	heartbeats       peers.go, neighbours.go, ring.go  which OSDs to ping (protocol 15)
+//	heartbeats       beat.go, paths.go                 the pings
 //	heartbeats       report.go, late.go, drift.go      failure reports; this OSD's own lateness; clock drift
 //	portTester       reach.go                          probes the ports of an OSD that wants to boot again
 //	commits          commits.go                        disk commit latency
 //	leases           leases.go                         batches all PGs' leases into one message per peer
+//	leases           space.go                          tells idle primaries how full the store is
 //	asks             asks.go                           up_thru and pg_temp for all PGs
 //	reservations     reservations.go                   limits for recovery and scrub
 //	gate             admit.go, keys.go, usage.go       authorization, ticket validity, usage counts

@@ -25,7 +25,12 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 			c.exit(e.Err)
 		case pg.SendLease:
 			if e.Lease.Ack || !c.commits.diskHangs() {
+				c.beats.use(e.To.Peer)
 				c.leases.add(e)
+			}
+		case pg.Overdue:
+			if to, ok := c.dest(e.OSD); ok {
+				c.beats.use(to.Peer)
 			}
 		case pg.WantUpThru:
 			c.asks.wantUpThru(e.Epoch)
@@ -40,13 +45,16 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 		case pg.Removed:
 			c.gonePGs = append(c.gonePGs, e.PG)
 		case core.Call:
-			c.beats.usePath(&e.Send)
+			c.beats.noteSend(&e.Send)
 			c.emit(effect)
 		case core.Send:
 			if e.Class == wire.Bulk {
 				c.sched.Background(c.now.Mono, len(e.Bulk))
 			}
-			c.beats.usePath(&e)
+			if id, ok := osdOf(e.To.Entity); ok && e.Type == wire.TypePGActivated {
+				c.leases.noteTold(id)
+			}
+			c.beats.noteSend(&e)
 			c.emit(effect)
 		default:
 			c.emit(effect)

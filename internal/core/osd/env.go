@@ -28,6 +28,7 @@ type env struct {
 	shards *pg.ShardMemory  // shared by all PGs
 	sched  *sched.Scheduler // shared by all PGs; every part that sees client or background traffic reports it
 	disk   sched.Disk       // shared by all PGs; updated by Core, maps and commits
+	scale  pg.Scale         // shared by all PGs; updated by Core
 
 	lostAddr string // see AddressLost
 
@@ -45,6 +46,9 @@ type env struct {
 func newEnv(cfg Config) *env {
 	if cfg.Atlas == nil {
 		cfg.Atlas = new(placement.Atlas)
+	}
+	if cfg.Ring == nil {
+		cfg.Ring = new(Ring)
 	}
 	return &env{
 		cfg: cfg, set: cfg.Settings.filled(), space: pg.NewSpaceTracker(), shards: pg.NewShardMemory(cfg.ShardBytes),

@@ -25,6 +25,7 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 
 // enter updates the PGs and the OSD's own state for the osdmap in t, which has just become the current one.
 func (c *Core) enter(before, t *placement.Table) {
+	c.scale.IsLarge = core.IsLarge(t.Map())
 	if c.phase != stopping {
 		c.reshape(t)
 		c.createPGs(before, t)

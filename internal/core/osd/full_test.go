@@ -86,7 +86,12 @@ func testFullStores(t *testing.T, m *mini, size uint64) {
 // must still find out and resume the backfill.
 func TestFullTargetHasSpaceAgain(t *testing.T) {
 	t.Parallel()
-	m := newMini(t, 4)
+	for _, osds := range []int{4, 40} {
+		t.Run(fmt.Sprint(osds, " OSDs"), func(t *testing.T) { testFullTarget(t, newMini(t, osds)) })
+	}
+}
+
+func testFullTarget(t *testing.T, m *mini) {
 	m.pgs = 1
 	m.begin()
 	m.set.PG = pg.Settings{MinLog: 1, DegradedLog: 1} // short logs, so that a new replica needs backfill
@@ -97,7 +102,8 @@ func TestFullTargetHasSpaceAgain(t *testing.T) {
 	m.run("clean with short logs", time.Minute, m.clean)
 	pool, _ := m.atlas.newest().Pool(1)
 	leads := m.primary(placement.Object{Name: "o0"}.PG(&pool))
-	last := m.osds[(leads.id+1)%4]
+	mapping, _ := m.table.PG(osdmap.PGID{Pool: 1})
+	last := m.osds[mapping.Up[2]]
 	weigh := func(w crush.Weight) {
 		m.atlas.change(func(c *osdmap.Change) { c.OSDs[last.id] = osdmap.OSDChange{Weight: &w} })
 		m.hint()
@@ -111,12 +117,15 @@ func TestFullTargetHasSpaceAgain(t *testing.T) {
 	weigh(crush.One)
 	m.pass(5 * time.Second)
 	m.write(3)
-	m.pass(10 * time.Second)
+	m.pass(20 * time.Second)
 	if m.clean() {
 		t.Fatal("clean although the target is full")
 	}
+	if isLarge := len(m.osds) > core.MaxSmallCluster; isLarge && last.core.beats.peer(leads.id) != nil {
+		t.Fatal("the target still pings its primary, so this tests nothing that a small cluster does not")
+	}
 	last.store.SetSize(1 << 40)
-	m.run("backfill resumes", 10*time.Second, m.clean)
+	m.run("backfill resumes", 2*time.Second, m.clean)
 	m.check(3)
 }
 

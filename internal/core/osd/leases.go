@@ -6,6 +6,7 @@ import (
 
 	"zeph/internal/core"
 	"zeph/internal/core/pg"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -13,8 +14,13 @@ import (
 // recipient (protocol 6.1). These messages also report how full the local store is, and the clients' turn.
 type leases struct {
 	*env
+	pgs   *pgSet
 	beats *heartbeats // provides the list of peers
 	to    []leasesTo
+
+	// These fields are used only in a large cluster; see shareWithPrimaries.
+	told          map[osdmap.OSDID]toldSpace // never iterated
+	nextPrimaries time.Duration
 }
 
 // leasesTo holds the leases for one OSD.
@@ -58,11 +64,12 @@ func (l *leases) shareSpace() {
 			l.addReceiver(to)
 		}
 	}
+	l.shareWithPrimaries()
 }
 
 // due returns when shareSpace next needs to send an update.
 func (l *leases) due() time.Duration {
-	due := never
+	due := l.primariesDue()
 	for _, p := range l.beats.peers {
 		due = min(due, l.spaceDue(p))
 	}
@@ -71,6 +78,9 @@ func (l *leases) due() time.Duration {
 
 // spaceDue returns when to next tell a peer how full the local store is.
 func (l *leases) spaceDue(p *peer) time.Duration {
+	if l.scale.IsLarge && l.now.After(p.usedUntil) {
+		return never // the two have no work in common, so only shareWithPrimaries applies
+	}
 	if p.turnSent != l.turn() {
 		return 0
 	}
@@ -98,6 +108,7 @@ func (l *leases) send() {
 				Turn: l.turn(),
 			}})
 		if id, ok := osdOf(to.dest.Entity); ok {
+			l.noteTold(id)
 			if p := l.beats.peer(id); p != nil && p.gid == to.dest.GID {
 				p.spaceNext, p.spaceSent, p.turnSent = l.nextDue(spaceEvery), s, l.turn()
 			}

@@ -2,61 +2,14 @@ package osd
 
 import (
 	"slices"
-	"time"
 
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/wire"
 )
 
-// gatherPeers chooses the OSDs to ping: those that share PGs with this one, plus a few neighbors. The neighbors ensure
-// that OSDs without PGs are monitored too.
-func (h *heartbeats) gatherPeers() {
-	if h.phase != up && !h.listens() {
-		return
-	}
-	h.gather = h.nextDue(time.Second)
-	m := h.cur.Map()
-	wanted := make([]bool, m.MaxOSD())
-	want := func(id osdmap.OSDID) {
-		if id >= 0 && int(id) < len(wanted) && id != h.cfg.ID && m.IsUp(id) {
-			wanted[id] = true
-		}
-	}
-	for _, s := range h.pgs.order {
-		s.pg.EachPeer(want)
-	}
-	if h.near.of != m {
-		h.near.of, h.near.osds = m, neighbours(m, h.cfg.ID)
-	}
-	for _, id := range h.near.osds {
-		want(id)
-	}
-	var peers []*peer
-	for id, yes := range wanted {
-		if yes {
-			peers = append(peers, h.peerFor(osdmap.OSDID(id)))
-		}
-	}
-	h.peers = peers
-}
-
-// peerFor returns the peer for an OSD's current incarnation, creating it if necessary.
-func (h *heartbeats) peerFor(id osdmap.OSDID) *peer {
-	o, _ := h.cur.Map().OSD(id)
-	if p := h.peer(id); p != nil && p.gid == wire.GID(o.GID) {
-		return p
-	}
-	first := h.now.Mono + time.Duration(h.rand.IntN(int(h.set.HeartbeatInterval)))
-	if h.listens() {
-		first = h.now.Mono
-	}
-	return &peer{id: id, gid: wire.GID(o.GID), next: first, heard: h.now.Mono, progress: h.now.Mono}
-}
-
-// neighbours returns the OSDs that an OSD pings even if it shares no PG with them. The hosts are arranged in a ring,
-// and each OSD pings the corresponding OSDs on the previous and next hosts. Each host's OSDs are therefore monitored
-// from two other hosts, provided that the cluster has at least three.
+// neighbours returns the OSDs that an OSD of a small cluster pings even if it shares no PG with them. The hosts are
+// arranged in a ring, and each OSD pings the corresponding OSDs on the previous and next hosts. Each host's OSDs are
+// therefore monitored from two other hosts, provided that the cluster has at least three.
 func neighbours(m *osdmap.Map, id osdmap.OSDID) []osdmap.OSDID {
 	ring, mine := ringOf(m, id)
 	if mine < 0 {

@@ -22,7 +22,7 @@ func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
 		Shards: c.shards, Attrs: &c.attrs, Buffer: c.cfg.Buffer, UncleanStops: c.stats.UncleanStops, ARM64: c.cfg.ARM64,
 		Watches: &c.watches, Txns: &c.txnPool, Trim: &c.trim, Parts: &c.parts, Links: &c.links, Gaps: &c.gaps.record,
 		Sched: c.sched, Disk: &c.disk, Unlogged: &c.unlogged, Logs: &c.logs, Copied: &c.beacons.copied,
-		Settings: c.pgSettings(),
+		Scale: &c.scale, Settings: c.pgSettings(),
 	}
 }
 

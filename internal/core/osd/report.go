@@ -58,10 +58,7 @@ func (h *heartbeats) failure(p *peer, withdraw bool) {
 	})
 }
 
-const (
-	maxSlowPeers  = 16 // maximum number of slow peers per beacon
-	maxOtherPeers = 16 // maximum number of other peers per beacon, which are sent round-robin
-)
+const maxSlowPeers = 16 // maximum number of slow peers per beacon
 
 // nextHeard returns the responsive peers to include in the next beacon: the slow peers, plus a few others in rotation.
 func (h *heartbeats) nextHeard() []wire.Heard {
@@ -75,7 +72,7 @@ func (h *heartbeats) nextHeard() []wire.Heard {
 			continue
 		case p.rtt >= h.set.HeartbeatGrace/8 && slow < maxSlowPeers:
 			slow++
-		case turn < maxOtherPeers:
+		case turn < core.MaxHeard:
 			turn++
 		default:
 			continue
@@ -83,7 +80,7 @@ func (h *heartbeats) nextHeard() []wire.Heard {
 		list = append(list, wire.Heard{OSD: p.id, RTT: micros(p.rtt), Last: micros(p.last), Age: millis(h.now.Mono - p.heard)})
 	}
 	if len(h.peers) > 0 {
-		h.turn = (h.turn + maxOtherPeers) % len(h.peers)
+		h.turn = (h.turn + core.MaxHeard) % len(h.peers)
 	}
 	return list
 }

@@ -138,6 +138,7 @@ func (c *Core) begin(l *loaded) error {
 	if err := c.maps.restore(&l.maps, slowest); err != nil {
 		return err
 	}
+	c.scale.IsLarge = core.IsLarge(c.cur.Map())
 	c.life.newRun()
 	var damaged []osdmap.PGID
 	for _, s := range l.pgs {

@@ -38,6 +38,7 @@ func (c *Core) tick() {
 	}
 	late := c.now.Mono - c.rest.tick
 	c.beats.late.note(c.now.Mono, late)
+	c.scale.Lateness = c.beats.late.extraGrace(c.set.HeartbeatGrace)
 	if late > 5*tickEvery {
 		c.beats.awoken(late)
 	}

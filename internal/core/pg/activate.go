@@ -95,7 +95,7 @@ func (p *peering) prepareActivation(q *peer) {
 		a.Full, a.Since = true, p.own.log.tail
 	}
 	a.Entries = slices.Clone(p.own.log.entries[p.own.log.after(a.Since):])
-	q.activation, q.activationSent, q.listed = a, never, nil
+	q.activation, q.activationSent, q.listed = a, unsent, nil
 }
 
 // heavyPageRepeats is how much later a long page of an activation is resent, as a multiple of Settings.Repeat.
@@ -104,13 +104,12 @@ const heavyPageRepeats = 5
 // sendActivations sends every unacknowledged activation that is due to be sent or resent (2.3).
 func (p *peering) sendActivations() {
 	for _, q := range p.group.members() {
-		if q.activated || p.now.Mono < q.postponedUntil || !p.host.shouldRepeat(q.activationSent) {
+		if q.activated || p.now.Mono < q.postponedUntil || !p.host.attempt(&q.activationSent, q.id) {
 			continue
 		}
-		q.activationSent = p.now.Mono
 		a := p.activationPage(q)
 		if p.host.weightOf(a) > 0 { // the page may wait behind those of all other PGs, and resends would add to them
-			q.activationSent += heavyPageRepeats * p.settings.Repeat
+			q.activationSent.sent += heavyPageRepeats * p.settings.Repeat
 		}
 		a.Bounds = p.bounds.remaining()
 		p.group.sendTo(q.id, wire.Data, wire.TypePGActivate, a, nil)

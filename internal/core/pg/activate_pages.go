@@ -124,7 +124,7 @@ func (p *peering) assembleReply(q *peer, r *wire.PGActivated) bool {
 		p.host.sometimes("pg receives a missing set in pages")
 		a.MissingAfter = r.Missing[len(r.Missing)-1].Object
 	}
-	q.activationSent = never
+	q.activationSent = unsent
 	p.sendActivations()
 	return false
 }

@@ -77,6 +77,9 @@ func newEnv(cfg Config, iv *wire.PGInterval) *env {
 	if cfg.Parts == nil {
 		cfg.Parts = new(PartTraffic)
 	}
+	if cfg.Scale == nil {
+		cfg.Scale = new(Scale)
+	}
 	h := &host{
 		env:  env{cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv)},
 		txns: 1, chain: new(store.Chain),

@@ -37,20 +37,20 @@ type peer struct {
 	gid   wire.GID
 	store osdmap.UUID
 
-	info          *wire.PGInfo  // the peer's info in this interval; nil until this incarnation replies
-	hasNoReplica  bool          // the OSD has no replica of the PG
-	infoRequested time.Duration // when the info was last requested
-	shard         uint8         // the replica's shard number, as reported or as assigned in its activation; 0: none
-	logShare      uint64        // see wire.PGInfo.LogShare
-	failed        bool          // the replica has failed (5.15)
-	toldToRemove  bool          // the OSD is a stray, and has not announced itself since it was told to remove its replica
-	audited       bool          // an audit in this round has covered the replica
+	info         *wire.PGInfo // the peer's info in this interval; nil until this incarnation replies
+	hasNoReplica bool         // the OSD has no replica of the PG
+	infoRequest  request      // the query for the info
+	shard        uint8        // the replica's shard number, as reported or as assigned in its activation; 0: none
+	logShare     uint64       // see wire.PGInfo.LogShare
+	failed       bool         // the replica has failed (5.15)
+	toldToRemove bool         // the OSD is a stray, and has not announced itself since it was told to remove its replica
+	audited      bool         // an audit in this round has covered the replica
 
 	// target is true if the peer is a backfill target. This field and all following fields are only meaningful if the
 	// peer is a member; see isMember.
 	target         bool
 	activation     *wire.PGActivate // nil if the peer is not a member
-	activationSent time.Duration    // when the activation was last sent
+	activationSent request          // how often and when the activation was sent
 	postponedUntil time.Duration    // it is not sent before then; see staggerActivation
 	listed         []wire.PGMissing // the pages of the peer's missing set that have arrived so far
 	activated      bool             // the peer has acknowledged that its activation is durable
@@ -73,7 +73,7 @@ type peer struct {
 	// The following fields are used only by the history type, which distributes last_epoch_started and last_epoch_clean
 	// to the members.
 	historyAcked wire.PGHistoryAck // newest history that the peer has stored
-	historySent  time.Duration     // when the history was last sent
+	historySent  request           // how often and when the history was sent
 }
 
 // isMember reports whether the peer must acknowledge writes, either as an acting OSD or as a backfill target.
@@ -125,7 +125,7 @@ func (g *group) addPeer(id osdmap.OSDID) *peer {
 	if !ok || !o.Up {
 		return nil
 	}
-	p := &peer{id: id, gid: wire.GID(o.GID), store: o.Store, missing: newMissing(), infoRequested: never}
+	p := &peer{id: id, gid: wire.GID(o.GID), store: o.Store, missing: newMissing(), infoRequest: unsent}
 	g.peers = slices.Insert(g.peers, at, p)
 	return p
 }
@@ -187,7 +187,7 @@ func (g *group) newNumber() uint64 {
 // timer.
 func (g *group) historyChanged() {
 	for _, q := range g.members() {
-		q.historySent = never
+		q.historySent = unsent
 	}
 }
 

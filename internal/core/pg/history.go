@@ -36,10 +36,9 @@ func (hi *history) proceed(clean bool) {
 		}
 	}
 	for _, q := range hi.group.members() {
-		if hi.isKnownTo(q) || !q.activated || !hi.host.shouldRepeat(q.historySent) {
+		if hi.isKnownTo(q) || !q.activated || !hi.host.attempt(&q.historySent, q.id) {
 			continue
 		}
-		q.historySent = hi.now.Mono
 		hi.group.sendTo(q.id, wire.Control, wire.TypePGHistory, &wire.PGHistory{
 			HistoryLES: hi.own.info.HistoryLES, LEC: hi.own.info.LEC, Cleared: hi.own.info.Cleared,
 			Scrubbed: hi.own.info.Scrubbed, DeepScrubbed: hi.own.info.DeepScrubbed, Inconsistent: hi.own.info.Inconsistent,
@@ -87,7 +86,7 @@ func (hi *history) save() {
 func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 	if q := hi.group.peerOf(id); q != nil {
 		if q.historyAcked != *a { // the member made progress, so send any newer history without delay
-			q.historySent = never
+			q.historySent = unsent
 		}
 		q.historyAcked = *a
 	}

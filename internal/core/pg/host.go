@@ -245,15 +245,6 @@ func (h *host) send(id osdmap.OSDID, class wire.Class, t wire.Type, round uint64
 	h.emit(core.Send{To: to, Class: class, Type: t, Epoch: h.m.Epoch(), Body: body, Bulk: bulk, Reserved: class != wire.Bulk})
 }
 
-// shouldRepeat reports whether a request last sent at the given time is due to be resent (2.3).
-func (h *host) shouldRepeat(sent time.Duration) bool {
-	return h.now.Mono >= sent+h.settings.Repeat || (h.now.Mono > sent && h.buggify(2))
-}
-
-// never is the send time of a request that has not been sent yet. It is far in the past, so the request is due
-// immediately.
-const never = -time.Hour
-
 // fail replies to a request with an error.
 func (h *host) fail(r core.Request, e *wire.Error) {
 	h.emit(core.Fail{To: r, Epoch: h.Epoch(), Err: e})

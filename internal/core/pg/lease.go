@@ -22,7 +22,7 @@ type lease struct {
 	start     time.Duration    // monotonic send time of the round that granted this lease
 	startWall osdmap.UnixMilli // wall-clock send time of the round that granted this lease
 	everHeld  bool             // a lease has been held in this interval
-	lastUse   time.Duration    // when a client last sent an operation, or peering last advanced
+	lastUse   time.Duration    // when a client last sent an operation; see also notePeering
 	resumed   time.Duration    // when lease requests last resumed after an idle period
 }
 
@@ -31,13 +31,21 @@ type lease struct {
 const leaseIdleTimeout = 5 * time.Second
 
 // isWanted reports whether clients need the lease at the given time, because operations are waiting or one arrived
-// recently. A PG that has just become active counts as recently used.
+// recently.
 func (ls *lease) isWanted(at time.Duration) bool {
 	return at < ls.lastUse+leaseIdleTimeout || ls.clients.isWaiting()
 }
 
 // noteUse records activity, which keeps the lease renewing for another leaseIdleTimeout.
 func (ls *lease) noteUse() { ls.lastUse = ls.now.Mono }
+
+// notePeering records that peering has advanced. In a small cluster that counts as use, which saves the first read a
+// round trip. In a large one, the renewals of a new pool would cost several times as many messages as its peering.
+func (ls *lease) notePeering() {
+	if !ls.cfg.Scale.IsLarge {
+		ls.noteUse()
+	}
+}
 
 // isLaggy reports whether the lease has expired at the given time even though clients need it. After an idle period,
 // the PG counts as laggy only if the new lease takes longer than one renewal interval to arrive.

@@ -106,6 +106,14 @@ func (pg *PG) Lacking() []osdmap.OSDID {
 // Lacks reports whether an object is missing on this replica.
 func (pg *PG) Lacks(k store.Key) bool { return pg.own.missing.has(k) }
 
+// Primary returns the PG's primary, or osdmap.NoOSD if it has none.
+func (pg *PG) Primary() osdmap.OSDID {
+	if pg.m == nil || pg.removed {
+		return osdmap.NoOSD
+	}
+	return pg.iv.Primary
+}
+
 // EachPeer calls yield for each OSD that this PG exchanges messages with, so that the local OSD can send them
 // heartbeats. It may yield an OSD more than once, and may yield the local OSD itself.
 func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {

@@ -21,7 +21,7 @@ type progress interface {
 type firstLease interface {
 	newRound() wire.PGLease
 	handleAck(osdmap.OSDID, wire.PGLease)
-	noteUse()
+	notePeering()
 }
 
 // streams is the interface through which peering accesses the writer.

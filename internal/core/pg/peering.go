@@ -66,7 +66,7 @@ type authority struct {
 	from      wire.PGVersion // only the entries after this version are fetched; see fetchFrom
 	end       wire.PGVersion // erasure-coded pools: where the log is to end; see chooseEnd
 	settled   wire.PGVersion // erasure-coded pools: the newest version that any replica knows to be settled
-	requested time.Duration  // when the log was last requested
+	requested request        // the query for the log
 	haveLog   bool           // the whole log has been received
 }
 
@@ -93,12 +93,11 @@ func (p *peering) advance() {
 	}
 }
 
-// setPhase changes the phase. A phase change counts as use of the lease, because a PG that has just become active needs
-// a lease even if it has no clients.
+// setPhase changes the phase.
 func (p *peering) setPhase(ph phase) {
 	if p.phase != ph {
 		p.phase = ph
-		p.lease.noteUse()
+		p.lease.notePeering()
 	}
 }
 
@@ -197,7 +196,7 @@ func (p *peering) becomeIncomplete() {
 // the desired acting set, or nil if it has yet to be chosen.
 func (p *peering) accept(auth candidate, want []osdmap.OSDID) {
 	p.blocked, p.why = nil, ""
-	p.auth = authority{osd: auth.osd, info: *auth.info, requested: never}
+	p.auth = authority{osd: auth.osd, info: *auth.info, requested: unsent}
 	p.auth.end, p.auth.settled = auth.info.LastUpdate, auth.info.Settled
 	if want == nil {
 		want = p.chooseActing(auth)
@@ -283,8 +282,7 @@ func (p *peering) requestInfos() []osdmap.OSDID {
 			continue
 		}
 		waiting = append(waiting, q.id)
-		if p.host.shouldRepeat(q.infoRequested) {
-			q.infoRequested = p.now.Mono
+		if p.host.attempt(&q.infoRequest, q.id) {
 			p.group.sendTo(q.id, wire.Control, wire.TypePGQuery, &wire.PGQuery{K: uint8(p.pool.K)}, nil)
 		}
 	}
@@ -346,8 +344,7 @@ func (p *peering) fetchLog() {
 		p.setPhase(waitUpThru)
 		return
 	}
-	if p.host.shouldRepeat(a.requested) {
-		a.requested = p.now.Mono
+	if p.host.attempt(&a.requested, a.osd) {
 		after := later(a.from, a.log.head())
 		query := &wire.PGQuery{Log: true, After: after, K: uint8(p.pool.K)}
 		p.group.sendTo(a.osd, wire.Control, wire.TypePGQuery, query, nil)
@@ -383,7 +380,7 @@ func (p *peering) handleLog(id osdmap.OSDID, l *wire.PGLog) {
 			a.log.entries = append(a.log.entries, e)
 		}
 	}
-	a.info, a.requested = l.Info, never
+	a.info, a.requested = l.Info, unsent
 	a.haveLog = !l.More
 	p.advance()
 }

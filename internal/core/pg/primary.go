@@ -40,7 +40,8 @@ func newPrimary(pg *PG, round uint64) *primary {
 		env: e, own: own, group: g, bounds: &pg.bounds, lease: &p.lease, writes: &p.queue.writer, recovery: &p.recovery,
 		backend: b.peering,
 	}
-	p.lease = lease{env: e, group: g, clients: &p.queue, lastUse: e.now.Mono}
+	p.lease = lease{env: e, group: g, clients: &p.queue, lastUse: never}
+	p.lease.notePeering()
 	p.history = history{env: e, own: own, group: g}
 	p.queue.init(g, &p.peering, &p.lease, &p.recovery, &p.scrub, b.io, pg)
 	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub, b.recovery)

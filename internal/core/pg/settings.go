@@ -32,6 +32,7 @@ type Config struct {
 	Gaps    *Gaps        // shared by all PGs of the OSD; if nil, the PG creates its own
 	Copied  *wire.Copied // shared by all PGs of the OSD, which add to it; if nil, the PG creates its own
 	Logs    *LogBudget   // shared by all PGs of the OSD; if nil, only the settings limit the log
+	Scale   *Scale       // shared by all PGs of the OSD; if nil, the cluster counts as small
 
 	Sched *sched.Scheduler // shared by all PGs of the OSD; if nil, the PG creates its own
 	Disk  *sched.Disk      // shared by all PGs of the OSD; if nil, data never waits for room in the store's queue

@@ -111,6 +111,23 @@ func (r *SpaceTracker) Own(microseconds uint64) StoreSpace {
 	}
 }
 
+// IsOutdated reports whether a primary that knows an earlier result of Own needs a new one. An error of a sixteenth of
+// the free space is well within the half that no primary may use. Near the store's limits, every byte counts, because
+// writes and backfill have to resume as soon as there is room.
+func (r *SpaceTracker) IsOutdated(told StoreSpace, m *osdmap.Map) bool {
+	const parts = 16
+	own := r.Own(0)
+	if told.Size != own.Size || max(told.Spare, own.Spare)-min(told.Spare, own.Spare) > own.Spare/parts {
+		return true
+	}
+	if told.Used == own.Used {
+		return false
+	}
+	least, most := min(told.Used, own.Used), max(told.Used, own.Used)
+	slack := (own.Size - min(most, own.Size)) / parts
+	return most-least > slack || r.limitsOf(m).StopsRecovery(most+slack, own.Size)
+}
+
 // SetPeer records the space usage that another OSD has reported.
 func (r *SpaceTracker) SetPeer(id osdmap.OSDID, gid wire.GID, reported StoreSpace) {
 	s := r.addStore(id)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -20,10 +21,15 @@ type Heartbeat struct {
 // many peers reports on only some of them in each beacon.
 const HeartbeatLifetime = 2 * time.Minute
 
-// storeHeartbeats stores an OSD's reports about its pings.
-func (s *OSD) storeHeartbeats(m *osdmap.Map, now time.Duration, reports []wire.Heard) {
-	s.Heartbeats = slices.DeleteFunc(s.Heartbeats, func(h Heartbeat) bool { return now-h.ReportedAt > HeartbeatLifetime || !IsUp(m, h.OSD, h.GID) })
-	for _, h := range reports {
+// storeHeartbeats stores an OSD's reports about its pings. It forgets the peers that the OSD has stopped pinging,
+// because their last replies would grow old as if the links were broken.
+func (s *OSD) storeHeartbeats(m *osdmap.Map, now time.Duration, b *wire.Beacon) {
+	isComplete := len(b.Hears) < core.MaxHeard
+	s.Heartbeats = slices.DeleteFunc(s.Heartbeats, func(h Heartbeat) bool {
+		isLost := slices.ContainsFunc(b.Unheard, func(u wire.Unheard) bool { return u.OSD == h.OSD })
+		return (isComplete && !isLost) || now-h.ReportedAt > HeartbeatLifetime || !IsUp(m, h.OSD, h.GID)
+	})
+	for _, h := range b.Hears {
 		o, ok := m.OSD(h.OSD)
 		if !ok || !o.Up {
 			continue

@@ -84,5 +84,5 @@ func (s *State) Beacon(m *osdmap.Map, h History, now time.Duration, b *wire.Beac
 	s.cleanEpochs.raise(m.Epoch())
 	o.Beacon = *b
 	o.Beacon.PGs = nil
-	o.storeHeartbeats(m, now, b.Hears)
+	o.storeHeartbeats(m, now, b)
 }
