@@ -113,7 +113,7 @@ func (c *largeCluster) detect(fault string, ids []int) time.Duration {
 			c.restart(o)
 		}
 	}
-	c.settle(7 * time.Second)
+	c.settle(10 * time.Second)
 	c.requireStayedUp(before, ids)
 	return took
 }

@@ -24,12 +24,7 @@ type heartbeats struct {
 	rand   *core.Rand    // jitters the first ping to each peer
 	peers  []*peer       // OSDs that this one pings, sorted by id
 	gather time.Duration // when to recompute the peers; see gatherPeers
-	near   struct {
-		of   *osdmap.Map
-		osds []osdmap.OSDID // this OSD's neighbors, computed from the osdmap in near.of
-	}
-	reporters int // mon_osd_min_down_reporters, or 0 if it has its default
-
+	near   neighbourhood
 	graces []wire.PeerGrace // longer grace periods for flapping peers, set by the leader
 	late   lateness         // extends the grace periods
 	cutOff bool             // traffic to most peers is being lost; see isCutOff

@@ -63,6 +63,7 @@ func New(cfg Config) *Core {
 	c.server = newMapServer(c.env, c.maps)
 	c.fetch = &fetcher{env: c.env, mons: c.mons, maps: c.maps}
 	c.beats = &heartbeats{env: c.env, mons: c.mons, fetch: c.fetch, pgs: c.pgs, rand: core.RandFor(cfg.Seed, cfg.ID.String()+"/heartbeat")}
+	c.beats.near.env = c.env
 	c.ports = &portTester{env: c.env}
 	c.commits = &commits{env: c.env}
 	c.leases = &leases{env: c.env, pgs: c.pgs, beats: c.beats, told: map[osdmap.OSDID]toldSpace{}}

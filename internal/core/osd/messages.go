@@ -161,7 +161,7 @@ func (c *Core) beaconAnswered(r *wire.BeaconReply) {
 	if c.settings.apply(r) {
 		c.toAll(c.pgSettings())
 		c.reservations.grantAll()
-		c.beats.setReporters(minReporters(&r.All))
+		c.beats.near.setReporters(minReporters(&r.All))
 	}
 	c.settings.keep(r)
 	c.maps.noteNeeded(r.Oldest)

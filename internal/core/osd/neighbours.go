@@ -1,11 +1,76 @@
 package osd
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 )
+
+// neighbourhood keeps the list of OSDs that this one pings whatever its PGs are doing.
+type neighbourhood struct {
+	*env
+	osds []osdmap.OSDID
+	of   *osdmap.Map // the osdmap that osds were computed from; nil if they are outdated
+
+	// These fields are used only in a large cluster.
+	reporters int            // mon_osd_min_down_reporters, or 0 if it has its default
+	seen      *osdmap.Map    // the osdmap that members were taken from
+	members   []osdmap.OSDID // see ringMembers
+	// When members first and last changed since osds were computed. firstChange is 0 if they have not.
+	firstChange, lastChange time.Duration
+}
+
+// A new neighbor costs two handshakes on each side. While OSDs keep coming or going, as when a cluster starts or a rack
+// fails, the next osdmap would replace it again, and peering needs the CPU. So the OSD keeps its old neighbors until
+// the members have not changed for settleTime, but for at most maxSettleTime.
+const settleTime, maxSettleTime = 3 * time.Second, 30 * time.Second
+
+// current returns the neighbors, after updating them if that is due. Some of them may be down.
+func (n *neighbourhood) current() []osdmap.OSDID {
+	m := n.cur.Map()
+	switch {
+	case n.of == m:
+	case !n.scale.IsLarge:
+		n.osds, n.of = neighbours(m, n.cfg.ID), m
+	default:
+		n.noteMembers(m)
+		settledAt := min(n.lastChange+settleTime+n.scale.Lateness, n.firstChange+maxSettleTime)
+		// An OSD that is down needs neighbors at once, to find out whether it may boot (protocol 15.8).
+		if n.firstChange == 0 || n.now.After(settledAt) || n.phase != up {
+			n.osds, n.of = n.cfg.Ring.neighbours(m.Crush(), n.members, n.cfg.ID, picksFor(n.reporters)), m
+			n.firstChange = 0
+		}
+	}
+	return n.osds
+}
+
+// noteMembers records when the members of the ring change.
+func (n *neighbourhood) noteMembers(m *osdmap.Map) {
+	if n.seen == m {
+		return
+	}
+	n.seen = m
+	if members := ringMembers(m, n.cfg.ID); !slices.Equal(members, n.members) {
+		n.members, n.lastChange = members, n.now.Mono
+		n.firstChange = cmp.Or(n.firstChange, max(n.now.Mono, 1))
+	}
+}
+
+// ringMembers returns the OSDs that are up and the given one, which takes part even if it is down, sorted by id.
+func ringMembers(m *osdmap.Map, id osdmap.OSDID) (osds []osdmap.OSDID) {
+	for other := range osdmap.OSDID(m.MaxOSD()) {
+		if other == id || m.IsUp(other) {
+			osds = append(osds, other)
+		}
+	}
+	return osds
+}
+
+// setReporters records the number of failure domains that must report an OSD.
+func (n *neighbourhood) setReporters(reporters int) { n.reporters, n.of = reporters, nil }
 
 // neighbours returns the OSDs that an OSD of a small cluster pings even if it shares no PG with them. The hosts are
 // arranged in a ring, and each OSD pings the corresponding OSDs on the previous and next hosts. Each host's OSDs are

@@ -29,7 +29,7 @@ func (h *heartbeats) gatherPeers() {
 			}
 		})
 	}
-	neighbours := h.neighboursIn(m)
+	neighbours := h.near.current()
 	var peers []*peer
 	for i, shares := range sharesPG {
 		id := osdmap.OSDID(i)
@@ -45,22 +45,6 @@ func (h *heartbeats) gatherPeers() {
 	}
 	h.peers = peers
 }
-
-// neighboursIn returns the OSDs that this one pings whatever its PGs are doing.
-func (h *heartbeats) neighboursIn(m *osdmap.Map) []osdmap.OSDID {
-	switch {
-	case h.near.of == m:
-	case h.scale.IsLarge:
-		h.near.osds = h.cfg.Ring.neighbours(m, h.cfg.ID, picksFor(h.reporters))
-	default:
-		h.near.osds = neighbours(m, h.cfg.ID)
-	}
-	h.near.of = m
-	return h.near.osds
-}
-
-// setReporters records the number of failure domains that must report an OSD.
-func (h *heartbeats) setReporters(n int) { h.reporters, h.near.of = n, nil }
 
 // needs reports whether to ping an OSD that is not a neighbor. A link that seems broken stays under observation for as
 // long as a PG depends on it, because the work that it has blocked may have stopped sending messages.

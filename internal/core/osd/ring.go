@@ -32,17 +32,11 @@ const (
 // outside any one failure domain, so enough reporters survive its failure.
 func picksFor(reporters int) int { return max(minPicks, 2*min(reporters, maxPicks/2)) }
 
-// neighbours returns the OSDs that are linked to the given one, which takes part even if it is down. There are at most
-// 2*picks+1. The caller must not modify the result.
-func (r *Ring) neighbours(m *osdmap.Map, id osdmap.OSDID, picks int) []osdmap.OSDID {
-	osds := make([]osdmap.OSDID, 0, len(r.osds)+1)
-	for other := range osdmap.OSDID(m.MaxOSD()) {
-		if other == id || m.IsUp(other) {
-			osds = append(osds, other)
-		}
-	}
-	if r.crush != m.Crush() || r.picks != picks || !slices.Equal(r.osds, osds) {
-		*r = Ring{m.Crush(), osds, picks, link(m.Crush(), osds, picks)}
+// neighbours returns the OSDs that are linked to the given one, in a ring of the sorted osds. There are at most
+// 2*picks+1. The caller must not modify osds or the result.
+func (r *Ring) neighbours(tree *crush.Map, osds []osdmap.OSDID, id osdmap.OSDID, picks int) []osdmap.OSDID {
+	if r.crush != tree || r.picks != picks || !slices.Equal(r.osds, osds) {
+		*r = Ring{tree, osds, picks, link(tree, osds, picks)}
 	}
 	if at, found := slices.BinarySearch(r.osds, id); found {
 		return r.links[at]

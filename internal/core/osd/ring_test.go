@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
@@ -150,10 +151,37 @@ func TestRingIncludesItsOSD(t *testing.T) {
 	}
 	var shared Ring
 	for _, id := range []osdmap.OSDID{0, 19, 1, 19} {
-		got, want := shared.neighbours(a.newest(), id, minPicks), new(Ring).neighbours(a.newest(), id, minPicks)
+		tree, members := a.newest().Crush(), ringMembers(a.newest(), id)
+		got, want := shared.neighbours(tree, members, id, minPicks), new(Ring).neighbours(tree, members, id, minPicks)
 		if !slices.Equal(got, want) || len(got) < minPicks || slices.Contains(got, 19) {
 			t.Errorf("%v has the neighbors %v, expected %v", id, got, want)
 		}
+	}
+}
+
+// While OSDs keep booting, an OSD keeps its neighbors, but not forever.
+func TestNeighboursWaitForCalm(t *testing.T) {
+	t.Parallel()
+	a := newAtlas(t, 60, 2)
+	n := neighbourhood{env: newEnv(Config{})}
+	n.phase, n.scale.IsLarge = up, true
+	var adoptedAt []int
+	for second := 1; second < 60; second++ {
+		if second <= 40 {
+			a.up(osdmap.OSDID(second), wire.GID(100+second))
+			var err error
+			if n.cur, err = n.cfg.Atlas.Table(a.newest()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		n.now.Mono = time.Duration(second) * time.Second
+		before := n.of
+		if n.current(); n.of != before {
+			adoptedAt = append(adoptedAt, second)
+		}
+	}
+	if want := []int{31, 43}; !slices.Equal(adoptedAt, want) {
+		t.Errorf("new neighbors after %v seconds, expected %v", adoptedAt, want)
 	}
 }
 

@@ -47,6 +47,7 @@ type Message struct {
 	// Elastic keeps a sender from repeating what a slow link is still carrying. A request's timeout and Patience do not
 	// run while it, or possibly its reply, is queued or in transit on a connection that is making progress. A large
 	// one-way message is dropped while one with the same type, body and length is, so its body must identify its Bulk.
+	// So is a small one, while the session is being opened.
 	Elastic bool
 
 	// Turn batches the messages that a goroutine sends consecutively. The message is written no later than the next

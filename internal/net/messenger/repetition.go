@@ -5,14 +5,15 @@ import (
 	"maps"
 )
 
-// minDigested is the size in bytes from which a repeated one-way message is worth recognizing.
+// minDigested is the size in bytes from which a repeated one-way message is worth recognizing on an open session. While
+// the session is being opened, which can take seconds on a busy machine, every message waits and so is worth it.
 const minDigested = 4 * kib
 
 var digestSeed = maphash.MakeSeed()
 
 // digestOf identifies a one-way message whose repetitions may be dropped; see Message.Elastic. It is 0 for others.
-func digestOf(m *Message) uint64 {
-	if !m.Elastic || m.size() < minDigested {
+func (s *Session) digestOf(m *Message) uint64 {
+	if !m.Elastic || (m.size() < minDigested && s.isOpen()) {
 		return 0
 	}
 	body := maphash.Bytes(digestSeed, m.Body)

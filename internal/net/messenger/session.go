@@ -102,7 +102,7 @@ func (s *Session) send(m *Message, c *call) error {
 	w.freeLate, w.isRefusable = m.FreeLate, m.Refusable
 	reply := m.Flags&wire.Reply != 0
 	if c == nil && !reply {
-		w.digest = digestOf(m)
+		w.digest = s.digestOf(m)
 	}
 	s.mu.Lock()
 	err := s.out.enqueue(&w, reply || m.Reserved, c)
