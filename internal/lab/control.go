@@ -117,7 +117,7 @@ func (l *Lab) awaitStarted(ctx context.Context, d *Daemon) error {
 func (d *Daemon) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	return d.pollReady(ctx)
+	return d.pollReady(ctx, pollInterval)
 }
 
 // AddOSD creates and starts an OSD, and returns its name. A negative id selects the lowest free id. The at argument is

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"zeph/internal/disk/diskspace"
 	"zeph/internal/disk/durable"
@@ -152,7 +153,7 @@ func (d *Daemon) isReady() bool {
 }
 
 // pollReady waits until the daemon is ready.
-func (d *Daemon) pollReady(ctx context.Context) error {
+func (d *Daemon) pollReady(ctx context.Context, pause time.Duration) error {
 	for {
 		if d.isReady() {
 			return nil
@@ -160,7 +161,7 @@ func (d *Daemon) pollReady(ctx context.Context) error {
 		if d.hasExited() {
 			return fmt.Errorf("%s exited before it was ready: %s", d.Name, d.logTail())
 		}
-		if err := Sleep(ctx, pollInterval); err != nil {
+		if err := Sleep(ctx, pause); err != nil {
 			if errors.Is(err, context.DeadlineExceeded) {
 				return fmt.Errorf("%s was not ready in time: %s", d.Name, d.logTail())
 			}

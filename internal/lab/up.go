@@ -79,6 +79,12 @@ type startup struct {
 	progress progress
 	printing sync.Mutex // serializes writes to Options.Progress
 
+	cpu     cpuWait
+	running struct { // has its own lock, because Up prints while it holds mu
+		sync.Mutex
+		pids []int // of the daemons in started
+	}
+
 	mu    sync.Mutex // guards the lab's state, because daemons start in parallel
 	s     *state
 	isNew bool // this call created the cluster, which is temporary or has no user data yet, so cleanUp may remove it
@@ -329,6 +335,9 @@ func (u *startup) startOne(ctx context.Context, d *Daemon, socks *sockets) error
 	}
 	d.setMade()
 	u.started = append(u.started, d)
+	u.running.Lock()
+	u.running.pids = append(u.running.pids, d.Pid)
+	u.running.Unlock()
 	u.progress.advance()
 	u.showWaiting(fmt.Sprintf("%d of %d daemons have been started", len(u.started), len(u.s.Daemons)))
 	return u.l.save(u.s)

@@ -238,7 +238,7 @@ func (u *startup) awaitHealthy(ctx context.Context, conn commander) error {
 
 func (u *startup) printHealth(h status.Health) {
 	if h.Status != status.OK {
-		u.print("%s: %s", h.Status, summaries(h))
+		u.print("%s: %s", h.Status, u.explainHealth(h))
 	}
 }
 
@@ -286,21 +286,21 @@ func (u *startup) waitStatus(ctx context.Context, conn commander, wanted func(*s
 			if wanted(st) {
 				return st, nil
 			}
-			u.showWaiting(describeWait(st))
+			u.showWaiting(u.describeWait(st))
 		}
-		if ended := Sleep(ctx, 5*pollInterval); ended != nil {
-			return last, timeoutError(ended, last, err)
+		if ended := Sleep(ctx, 5*u.pollPause()); ended != nil {
+			return last, u.timeoutError(ended, last, err)
 		}
 	}
 }
 
 // timeoutError returns an error that explains why the wait ended and includes the last status.
-func timeoutError(ended error, last *status.Status, err error) error {
+func (u *startup) timeoutError(ended error, last *status.Status, err error) error {
 	if last == nil && err != nil {
 		return fmt.Errorf("%w; last error: %w", ended, err)
 	}
 	if last == nil {
 		return ended
 	}
-	return fmt.Errorf("%w; %s: %s", ended, last.Health.Status, summaries(last.Health))
+	return fmt.Errorf("%w; %s: %s", ended, last.Health.Status, u.explainHealth(last.Health))
 }

@@ -14,6 +14,9 @@ import (
 const (
 	// stallTimeout is how long Up waits for the next step of the startup, unless Options.Timeout is set.
 	stallTimeout = time.Minute
+	// starvedTimeout replaces it while the daemons are short of CPU time. All PGs of a large lab then advance together,
+	// so none of them becomes active for a long time.
+	starvedTimeout = 5 * time.Minute
 	// showEvery is how long Up may be silent before it prints what it is waiting for.
 	showEvery = 5 * time.Second
 )
@@ -23,6 +26,7 @@ const (
 type progress struct {
 	mu       sync.Mutex
 	advanced time.Time // time of the last progress
+	starved  time.Time // when the daemons were last short of CPU time
 	records  [3]int    // the most OSDs that were up, PGs that were active, and PGs that were clean
 	shownAt  time.Time // when Up last printed a line
 	shown    string    // what Up last said that it was waiting for
@@ -46,11 +50,19 @@ func (p *progress) observe(st *status.Status) {
 	}
 }
 
-// stalledFor returns the time since the last progress.
-func (p *progress) stalledFor() time.Duration {
+// noteStarved records that the daemons are short of CPU time.
+func (p *progress) noteStarved() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return time.Since(p.advanced)
+	p.starved = time.Now()
+}
+
+// stalledFor returns the time since the last progress, and the part of it since the daemons were last starved.
+func (p *progress) stalledFor() (all, unstarved time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all = time.Since(p.advanced)
+	return all, min(all, time.Since(p.starved))
 }
 
 // notePrinted records that Up has printed a line.
@@ -79,13 +91,30 @@ func (u *startup) withTimeout(ctx context.Context) (context.Context, context.Can
 	u.progress.advance()
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		for Sleep(ctx, stallTimeout-u.progress.stalledFor()) == nil {
-			if u.progress.stalledFor() >= stallTimeout {
-				cancel(fmt.Errorf("not healthy, and no progress for %v: %w", stallTimeout, context.DeadlineExceeded))
+		for Sleep(ctx, cpuSampleEvery) == nil {
+			if err := u.checkStall(); err != nil {
+				cancel(err)
 			}
 		}
 	}()
 	return ctx, func() { cancel(nil) }
+}
+
+// checkStall returns an error if the startup has made no progress for too long.
+func (u *startup) checkStall() error {
+	isStarved := u.cpuShortage() != ""
+	if isStarved {
+		u.progress.noteStarved()
+	}
+	stalled, unstarved := u.progress.stalledFor()
+	switch {
+	case unstarved >= stallTimeout:
+		return fmt.Errorf("not healthy, and no progress for %v: %w", stallTimeout, context.DeadlineExceeded)
+	case stalled >= starvedTimeout:
+		return fmt.Errorf("not healthy, and no progress for %v, because the machine is too busy: "+
+			"stop other programs, or use a lower --osds or --pg-num: %w", starvedTimeout, context.DeadlineExceeded)
+	}
+	return nil
 }
 
 // showWaiting prints what Up is waiting for, if that has changed and Up has been silent for a while.
@@ -96,16 +125,30 @@ func (u *startup) showWaiting(awaited string) {
 }
 
 // describeWait says what a cluster with the given status is still missing. It is empty if nothing is.
-func describeWait(st *status.Status) string {
+func (u *startup) describeWait(st *status.Status) string {
+	var text string
 	switch {
 	case !hasLeader(st):
-		return "the monitors have no leader"
+		text = "the monitors have no leader"
 	case st.OSDs.Up < st.OSDs.Total:
-		return fmt.Sprintf("%d of %d OSDs are up", st.OSDs.Up, st.OSDs.Total)
+		text = fmt.Sprintf("%d of %d OSDs are up", st.OSDs.Up, st.OSDs.Total)
 	case activePGs(st) < st.PGs.Total:
-		return fmt.Sprintf("%d of %d PGs are active", activePGs(st), st.PGs.Total)
+		text = fmt.Sprintf("%d of %d PGs are active", activePGs(st), st.PGs.Total)
+	default:
+		return u.explainHealth(st.Health)
 	}
-	return summaries(st.Health)
+	if shortage := u.cpuShortage(); shortage != "" {
+		text += "; " + shortage
+	}
+	return text
+}
+
+// pollPause returns the time between two polls, each of which costs more in a larger lab.
+func (u *startup) pollPause() time.Duration {
+	const daemonsPerInterval = 12
+	u.running.Lock()
+	defer u.running.Unlock()
+	return pollInterval * time.Duration(1+len(u.running.pids)/daemonsPerInterval)
 }
 
 // pollAllReady waits until each daemon is ready or has failed, and returns the daemons' errors in order.
@@ -114,7 +157,7 @@ func (u *startup) pollAllReady(ctx context.Context, daemons []*Daemon) []error {
 	results := make(chan bool)
 	for i, d := range daemons {
 		go func() {
-			errs[i] = d.pollReady(ctx)
+			errs[i] = d.pollReady(ctx, u.pollPause())
 			results <- errs[i] == nil
 		}()
 	}

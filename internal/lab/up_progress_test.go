@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -52,6 +53,39 @@ func TestUpWaitsWhileItMakesProgress(t *testing.T) {
 				}
 				if want := "waiting     30.0 s: 1 of 10 PGs are active\n"; !strings.Contains(said.String(), want) {
 					t.Errorf("no %q in\n%s", want, said.String())
+				}
+			})
+		})
+	}
+}
+
+// While the daemons wait for the CPUs, Up waits longer, and does not blame the disks or the network.
+func TestUpNamesTheCPUs(t *testing.T) {
+	for _, tt := range []struct {
+		name       string
+		starvedFor time.Duration
+		took       time.Duration
+		says, not  string
+	}{
+		{"never starved", 0, stallTimeout, "slow disks", "CPU"},
+		{"starved at first", 2 * time.Minute, 2*time.Minute + stallTimeout, "slow disks", "CPU"},
+		{"always starved", time.Hour, starvedTimeout, "2 daemons are short of CPU time", "slow disks"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				u := &startup{opts: Options{Progress: io.Discard}, began: time.Now()}
+				u.running.pids = []int{1, 2}
+				u.cpu.waited = func(int) (time.Duration, error) { return min(time.Since(u.began), tt.starvedFor), nil }
+				f := &fakeMons{status: `{"mons":{"leader":"a"},"known":true,"health":{"status":"HEALTH_WARN",
+					"checks":[{"code":"OSD_SLOW_COMMIT","summary":"3 OSDs have slow disks"}]}}`}
+				ctx, cancel := u.withTimeout(t.Context())
+				defer cancel()
+				err := u.awaitHealthy(ctx, f)
+				if took := time.Since(u.began); took < tt.took || took > tt.took+2*cpuSampleEvery {
+					t.Errorf("it took %v, want %v", took, tt.took)
+				}
+				if text := fmt.Sprint(err); !strings.Contains(text, tt.says) || strings.Contains(text, tt.not) {
+					t.Errorf("%s; want %q, and not %q", text, tt.says, tt.not)
 				}
 			})
 		})

@@ -112,6 +112,9 @@ func (u *startup) awaitServing(ctx context.Context, conn commander) *status.Stat
 		if n := activePGs(st); n > most && st.Known {
 			most, progressed = n, time.Now()
 		}
+		if !allActive(st) && u.cpuShortage() != "" { // the PGs are slow rather than stuck; ctx limits this wait
+			progressed = time.Now()
+		}
 		switch {
 		case st.PGs.Total < u.newPGs:
 			return false

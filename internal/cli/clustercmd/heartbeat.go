@@ -21,9 +21,13 @@ func heartbeatCommand(a *app.App) *cobra.Command {
 	matrix.Long = `Show which daemons can reach each other, and the round-trip times.
 
 Each OSD pings the OSDs with which it shares PGs, plus a few others, and monitors ping each other.
+In a cluster of more than 12 OSDs, each one pings about eight neighbors, and other OSDs only while it
+works with them.
+
 The daemon in each row pings the daemons in the columns. A cell shows the round-trip time or the
 reason why there is no reply, followed by the age of the last reply if that is over two seconds. A
-dot means that the two do not ping each other.`
+dot means that the link is not watched, so nothing is known about it. With more than 8 OSDs, each one
+has a line that counts its links instead.`
 	return cmdline.Group("heartbeat", "Show which daemons can reach each other", matrix)
 }
 
@@ -115,7 +119,7 @@ func microsText(us uint32) string {
 
 // heartbeatLines prints one line per OSD, for clusters too large for a matrix.
 func heartbeatLines(w *bufio.Writer, h *status.Heartbeats, osds []osdmap.OSDID) {
-	t := render.Columns("OSD<", "PINGS", "ANSWERED", "SLOWEST", "PEER<", "NO ANSWER FROM<")
+	t := render.Columns("OSD<", "PINGS", "ANSWERED", "UNWATCHED", "SLOWEST", "PEER<", "NO ANSWER FROM<")
 	for _, id := range osds {
 		pings, slowest, of := 0, uint32(0), ""
 		var deaf []osdmap.OSDID
@@ -130,7 +134,7 @@ func heartbeatLines(w *bufio.Writer, h *status.Heartbeats, osds []osdmap.OSDID) 
 			}
 			pings++
 		}
-		t.Row(id.String(), fmt.Sprint(pings), fmt.Sprint(pings-len(deaf)), microsText(slowest), of, osdsText(deaf))
+		t.Row(id.String(), fmt.Sprint(pings), fmt.Sprint(pings-len(deaf)), fmt.Sprint(len(osds)-1-pings), microsText(slowest), of, osdsText(deaf))
 	}
 	t.Write(w)
 }

@@ -69,3 +69,31 @@ func TestRefusedOSDIsDialledOnDemand(t *testing.T) {
 		}
 	})
 }
+
+// While a session is being opened, a PG's resends do not pile up behind the first message.
+func TestRepetitionIsDroppedWhileOpening(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newProver()
+		p.reply = func(*messenger.Message) {}
+		slow := p.party("osd.2", false)
+		slow.Ticket = func(context.Context, wire.Entity) ([]byte, error) {
+			time.Sleep(time.Second) // virtual time
+			return nil, nil
+		}
+		peer, _ := p.start(t, "osd.2", slow)
+		m, _ := p.start(t, "osd.1", p.party("osd.1", true))
+		l := m.Link(messenger.Peer{Entity: named(t, "osd.2"), Addrs: peer.Addrs()}, wire.Data)
+		for _, want := range []int{2, 5} { // once the session is open, the peer may have dropped the first message
+			for _, body := range []byte{1, 2, 1} {
+				note := messenger.Message{Header: wire.Header{Type: wire.TypeNote}, Body: []byte{body}, Elastic: true}
+				if err := l.Send(&note); err != nil {
+					t.Fatal(err)
+				}
+			}
+			time.Sleep(2 * time.Second)
+			if got := int(p.served.Load()); got != want {
+				t.Errorf("%d messages have arrived, want %d", got, want)
+			}
+		}
+	})
+}

@@ -95,3 +95,16 @@ func readStat(file string) (p process, ok bool) {
 	}
 	return p, true
 }
+
+// Waited returns how long the threads of a process have been ready to run while no CPU was free.
+func Waited(pid int) (sum time.Duration, err error) {
+	threads, err := numbersIn(fmt.Sprintf("/proc/%d/task", pid))
+	for _, thread := range threads {
+		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/schedstat", pid, thread)) // empty if it has exited
+		var ran, waited time.Duration
+		if _, err := fmt.Sscan(string(text), &ran, &waited); err == nil {
+			sum += waited
+		}
+	}
+	return sum, err
+}

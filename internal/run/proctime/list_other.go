@@ -3,6 +3,7 @@
 package proctime
 
 import (
+	"errors"
 	"fmt"
 	"os/exec"
 	"strconv"
@@ -41,3 +42,6 @@ func list(isWanted func(group int) bool) (all []process, err error) {
 
 // withThreads returns the usage of a process. The state that ps prints already covers all threads.
 func (p process) withThreads() Usage { return p.Usage }
+
+// Waited would return how long a process has waited for a CPU, which only Linux reports.
+func Waited(int) (time.Duration, error) { return 0, errors.ErrUnsupported }

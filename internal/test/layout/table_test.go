@@ -133,7 +133,7 @@ internal/run/daemon/logqueue                io    -                             
 internal/run/daemon                         io    client,net/messenger/backend,text/units,disk/diskspace,net/cutgate,net/hostaddr,run/logcap,run/daemon/logqueue,run/repeatflag,run/closedpipe,run/lastlines  cobra,pflag,yaml
 internal/run/salvage                        io    run/daemon,core/osd,store/disk            -
 internal/lab/weblink                        io    run/realtime                              -
-internal/lab                                io    client,lab/weblink,disk/diskspace,fault,run/logcap  unix
+internal/lab                                io    client,lab/weblink,disk/diskspace,fault,run/logcap,run/proctime  unix
 internal/lab/deployment/engine              io    lab                                       -
 internal/lab/deployment                     io    lab/deployment/engine                     -
 internal/lab/chaos/targets                  io    lab/deployment,sim/scenario               yaml
