@@ -2,6 +2,7 @@ package osd
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,11 +43,8 @@ func (m *mini) breakLink(from, to *miniOSD) map[wire.Type]int {
 	return lost
 }
 
-// A read sends the replicas nothing but a lease request, which must be enough to have the link tested (15.17).
-func TestReadTestsUnwatchedLink(t *testing.T) {
-	t.Parallel()
-	m, primary, replica := idleLarge(t)
-	m.breakLink(primary, replica)
+// startRead sends a client's read, without waiting for the reply.
+func (m *mini) startRead(primary *miniOSD) {
 	pool, _ := m.atlas.newest().Pool(1)
 	client, _ := wire.ParseEntity("client.a")
 	m.reqs++
@@ -57,22 +55,40 @@ func TestReadTestsUnwatchedLink(t *testing.T) {
 			Steps:  []wire.Step{{Op: wire.StepRead}},
 		},
 	})
+}
+
+// A read sends the replicas nothing but a lease request, which must be enough to have the link tested (15.17).
+func TestReadTestsUnwatchedLink(t *testing.T) {
+	t.Parallel()
+	m, primary, replica := idleLarge(t)
+	m.breakLink(primary, replica)
+	m.startRead(primary)
 	m.run("the report", 2200*time.Millisecond, func() bool { return m.failed[replica.id][primary.id] })
 }
 
-// Peering that gets no reply has the link tested too, backs off, and resumes when the link heals.
+// Peering that gets no reply has the link tested too, and sooner for a client. It backs off, and resumes once the link
+// has healed.
 func TestPeeringTestsUnwatchedLink(t *testing.T) {
 	t.Parallel()
+	t.Run("idle", func(t *testing.T) { testBlockedPeering(t, false, 6*time.Second) })
+	t.Run("with a client", func(t *testing.T) { testBlockedPeering(t, true, 2700*time.Millisecond) })
+}
+
+func testBlockedPeering(t *testing.T, hasClient bool, within time.Duration) {
 	m, primary, replica := idleLarge(t)
 	lost := m.breakLink(primary, replica)
 	mapping, _ := m.table.PG(osdmap.PGID{Pool: 1})
 	for _, id := range mapping.Acting[1:] {
 		if id != replica.id {
-			m.atlas.down(id) // it boots again at once
+			m.kill(m.osds[id])
+			m.atlas.down(id)
 			m.hint()
 		}
 	}
-	m.run("the report", 3*time.Second, func() bool { return m.failed[replica.id][primary.id] })
+	if hasClient {
+		m.startRead(primary)
+	}
+	m.run("the report", within, func() bool { return m.failed[replica.id][primary.id] })
 	m.pass(10 * time.Second)
 	clear(lost)
 	m.pass(20 * time.Second)
@@ -80,7 +96,9 @@ func TestPeeringTestsUnwatchedLink(t *testing.T) {
 		t.Errorf("%d queries in 20 s, expected one every 4 s", n)
 	}
 	m.loses = nil
-	m.run("clean", 5*time.Second, m.clean)
+	m.run("active", 5*time.Second, func() bool {
+		return strings.Contains(primary.core.pgs.get(osdmap.PGID{Pool: 1}).pg.State(), "active")
+	})
 }
 
 // A new pool needs no heartbeat session, and no message beyond those of peering.

@@ -32,8 +32,11 @@ const (
 // outside any one failure domain, so enough reporters survive its failure.
 func picksFor(reporters int) int { return max(minPicks, 2*min(reporters, maxPicks/2)) }
 
-// neighbours returns the OSDs that are linked to the given one, in a ring of the sorted osds. There are at most
-// 2*picks+1. The caller must not modify osds or the result.
+// maxPickers returns how many OSDs may pick the same one. The surplus leaves those that pick last a choice.
+func maxPickers(picks int) int { return picks + picks/4 }
+
+// neighbours returns the OSDs that are linked to the given one, in a ring of the sorted osds. The caller must not
+// modify osds or the result.
 func (r *Ring) neighbours(tree *crush.Map, osds []osdmap.OSDID, id osdmap.OSDID, picks int) []osdmap.OSDID {
 	if r.crush != tree || r.picks != picks || !slices.Equal(r.osds, osds) {
 		*r = Ring{tree, osds, picks, link(tree, osds, picks)}
@@ -66,7 +69,7 @@ func link(tree *crush.Map, osds []osdmap.OSDID, picks int) [][]osdmap.OSDID {
 	crowds := make(crowding, len(tree.Buckets))
 	for range picks {
 		for i, p := range ring {
-			q := crowds.pick(p, twice[i+1:][:candidates], picks+1)
+			q := crowds.pick(p, twice[i+1:][:candidates], maxPickers(picks))
 			if q == nil {
 				continue
 			}
@@ -107,11 +110,11 @@ type crowding []int
 
 // pick returns the first of the candidates that lie in the least crowded buckets, or nil if none is available. That
 // spreads the neighbors over the failure domains of every level, whichever one mon_osd_reporter_subtree_level names.
-func (c crowding) pick(p *place, candidates []*place, maxPickers int) (best *place) {
+func (c crowding) pick(p *place, candidates []*place, limit int) (best *place) {
 	c.count(p, 1)
 	defer c.count(p, -1)
 	for _, q := range candidates {
-		isBetter := q.pickers < maxPickers && (best == nil || c.compare(q, best) < 0)
+		isBetter := q.pickers < limit && (best == nil || c.compare(q, best) < 0)
 		if isBetter && !slices.Contains(p.picked, q) && !slices.Contains(q.picked, p) {
 			best = q
 		}

@@ -46,7 +46,7 @@ func firstOSDs(n int) (osds []osdmap.OSDID) {
 func requireBounded(t *testing.T, links [][]osdmap.OSDID, picks int) {
 	t.Helper()
 	for id, list := range links {
-		if len(list) > 2*picks+1 || len(list) < min(picks, len(links)-1) {
+		if len(list) > picks+maxPickers(picks) || len(list) < min(picks, len(links)-1) {
 			t.Fatalf("osd.%d has the neighbors %v", id, list)
 		}
 		for i, other := range list {

@@ -13,7 +13,7 @@ type Scale struct {
 	Lateness time.Duration // how much longer replies may take because the OSD is short of CPU (15.15)
 }
 
-// Overdue is the effect that tells the OSD that a peering request is being resent, so that it checks the link (15.17).
+// Overdue is the effect that tells the OSD that a peering request has got no reply, so that it tests the link (15.17).
 type Overdue struct{ OSD osdmap.OSDID }
 
 // request records how often a peering request has been sent without a reply.
@@ -41,7 +41,8 @@ func (h *host) attempt(r *request, to osdmap.OSDID) bool {
 	if !h.shouldRepeat(r.sent + backoff) {
 		return false
 	}
-	if isResend {
+	// Testing a link costs a handshake, so that waits until the backoff has run out, unless clients may be waiting.
+	if isResend && (h.settings.Busy || r.attempts >= maxDoublings) {
 		h.emit(Overdue{to})
 	}
 	*r = request{h.now.Mono, r.attempts + 1}
