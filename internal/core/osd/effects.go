@@ -28,7 +28,7 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 				c.beats.use(e.To.Peer)
 				c.leases.add(e)
 			}
-		case pg.Overdue:
+		case pg.TestLink:
 			if to, ok := c.dest(e.OSD); ok {
 				c.beats.use(to.Peer)
 			}

@@ -71,7 +71,7 @@ func TestReadTestsUnwatchedLink(t *testing.T) {
 func TestPeeringTestsUnwatchedLink(t *testing.T) {
 	t.Parallel()
 	t.Run("idle", func(t *testing.T) { testBlockedPeering(t, false, 6*time.Second) })
-	t.Run("with a client", func(t *testing.T) { testBlockedPeering(t, true, 2700*time.Millisecond) })
+	t.Run("with a client", func(t *testing.T) { testBlockedPeering(t, true, 2300*time.Millisecond) })
 }
 
 func testBlockedPeering(t *testing.T, hasClient bool, within time.Duration) {

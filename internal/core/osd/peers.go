@@ -104,7 +104,7 @@ func (h *heartbeats) use(to core.Peer) {
 	h.peers[i].usedUntil = h.now.Mono + keepPinging
 }
 
-// noteSend records that a PG is sending a message. Peering counts as use only once it is overdue (see pg.Overdue),
+// noteSend records that a PG is sending a message. Peering counts as use only on request (see pg.TestLink),
 // because a new pool would otherwise make each OSD open a heartbeat session with every peer.
 func (h *heartbeats) noteSend(s *core.Send) {
 	switch s.Type {

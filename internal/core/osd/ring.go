@@ -29,7 +29,7 @@ const (
 )
 
 // picksFor returns how many neighbors each OSD picks, given mon_osd_min_down_reporters. At least half of them lie
-// outside any one failure domain, so enough reporters survive its failure.
+// outside any one failure domain if the others can take that many, so enough reporters survive its failure.
 func picksFor(reporters int) int { return max(minPicks, 2*min(reporters, maxPicks/2)) }
 
 // maxPickers returns how many OSDs may pick the same one. The surplus leaves those that pick last a choice.

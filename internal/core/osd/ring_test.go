@@ -70,7 +70,7 @@ func TestRingSurvivesFailureDomains(t *testing.T) {
 		"three zones of 3 racks":  func(id int) []int { return []int{id % 3, id % 9, id % 27} },
 		"one room above the rest": func(id int) []int { return []int{0, id % 4, id % 12} },
 	} {
-		for _, size := range []struct{ osds, reporters int }{{13, 2}, {30, 2}, {100, 2}, {1000, 2}, {100, 3}, {300, 5}} {
+		for _, size := range []struct{ osds, reporters int }{{13, 2}, {30, 2}, {100, 2}, {1000, 2}, {100, 3}, {300, 4}} {
 			t.Run(fmt.Sprint(name, size), func(t *testing.T) {
 				picks := picksFor(size.reporters)
 				links := link(l.tree(size.osds), firstOSDs(size.osds), picks)

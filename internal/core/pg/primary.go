@@ -127,6 +127,7 @@ func (p *primary) tick() {
 	p.queue.writer.resendWrites()
 	p.queue.writer.completeWrites()
 	p.peering.advance()
+	p.testLinksForClients()
 	p.peering.sendActivations()
 	p.backend.tick()
 	p.recovery.tick()

@@ -13,8 +13,8 @@ type Scale struct {
 	Lateness time.Duration // how much longer replies may take because the OSD is short of CPU (15.15)
 }
 
-// Overdue is the effect that tells the OSD that a peering request has got no reply, so that it tests the link (15.17).
-type Overdue struct{ OSD osdmap.OSDID }
+// TestLink is the effect that asks the OSD to ping another one, because peering is waiting for it (15.17).
+type TestLink struct{ OSD osdmap.OSDID }
 
 // request records how often a peering request has been sent without a reply.
 type request struct {
@@ -41,12 +41,20 @@ func (h *host) attempt(r *request, to osdmap.OSDID) bool {
 	if !h.shouldRepeat(r.sent + backoff) {
 		return false
 	}
-	// Testing a link costs a handshake, so that waits until the backoff has run out, unless clients may be waiting.
-	if isResend && (h.settings.Busy || r.attempts >= maxDoublings) {
-		h.emit(Overdue{to})
+	if isResend && r.attempts >= maxDoublings { // no sooner, because the test costs a handshake
+		h.emit(TestLink{to})
 	}
 	*r = request{h.now.Mono, r.attempts + 1}
 	return true
+}
+
+// testLinksForClients has the links to all peers tested while clients wait for peering.
+func (p *primary) testLinksForClients() {
+	if p.cfg.Scale.IsLarge && !p.peering.isActive() && p.queue.isWaiting() {
+		for _, q := range p.group.peers {
+			p.host.emit(TestLink{q.id})
+		}
+	}
 }
 
 // shouldRepeat reports whether a request last sent at the given time is due to be resent (2.3).
