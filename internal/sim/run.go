@@ -36,7 +36,7 @@ type Options struct {
 	// Mixed lets the seed add features to the run, alone and together: fast recovery, an erasure pool, snapshots, PG
 	// splits, the balancer, watchers, partial writes, late replies, contending clients, the operator's mistakes,
 	// clocks that are wrong by years, and a slow link. Every eighth seed gets all of them.
-	// About a third of all seeds configure the cores as the daemons do, and every thirteenth has 13 to 24 OSDs.
+	// About a third of all seeds configure the cores as the daemons do, and every 29th has 13 to 20 OSDs.
 	Mixed bool
 	// Operator generates the scenario from the seed: an operator overlaps and undoes changes to a cluster with the
 	// balancer, which must then settle. It is ignored if Scenario is set.

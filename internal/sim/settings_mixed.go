@@ -49,8 +49,9 @@ func (m mix) pickFirstPool(o *Options) {
 	}
 }
 
-// largeEvery is the distance between two seeds that get a large cluster. It is prime, so some of them get every feature.
-const largeEvery = 13
+// largeEvery is the distance between two seeds that get a large cluster, whose run takes several times as long. It is
+// prime, so some of them get every feature.
+const largeEvery = 29
 
 // pickLargeCluster gives some seeds so many OSDs that they do not ping all of their peers (protocol 15.17), and enough
 // PGs that most faults hit one. It leaves alone what the options describe.
@@ -59,7 +60,7 @@ func (m mix) pickLargeCluster(o *Options) {
 		return
 	}
 	r := core.RandFor(o.Seed, "draw/large")
-	o.OSDs = core.MaxSmallCluster + pick(r, 1, 4, 8, 12)
+	o.OSDs = core.MaxSmallCluster + pick(r, 1, 2, 4, 8)
 	o.PGs = cmp.Or(o.PGs, pick(r, 8, 16))
 }
 
