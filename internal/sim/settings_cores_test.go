@@ -42,7 +42,7 @@ var differences = []struct{ fields, reason string }{
 	{"mon_osd_down_out_interval", "scenario files rely on their documented default of 10m, on every target"},
 	{"osd.Settings.PG.MinLog osd.Settings.PG.DegradedLog", "a seed shortens the logs, or its few writes would never trim one"},
 	{"osd.Buffer", "the model charges for encoding where the daemon takes a buffer from its pool"},
-	{"osd.Atlas objecter.Atlas osd.Rare", "a shared cache and a counter, which change no behavior"},
+	{"osd.Atlas osd.Ring objecter.Atlas osd.Rare", "shared caches and a counter, which change no behavior"},
 	{"objecter.Timeout objecter.Elastic", "simulated clients set a timeout, which the library never extends either"},
 	{"objecter.Silence", "a seed with lags resends sooner, so that the resend meets the same primary"},
 	{"objecter.RefuseQuota objecter.Unreachable", "options of the library's user, and off by default"},

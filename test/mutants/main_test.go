@@ -70,7 +70,7 @@ func hazards(page string, all []mutant) []string {
 }
 
 // testedInGo maps each hazard that no script can reproduce, because it arises outside the cores, or needs a second
-// history of maps, a million keys or a malformed message, to the Go file that tests it.
+// history of maps, a million keys, a large cluster or a malformed message, to the Go file that tests it.
 var testedInGo = map[string]string{
 	"H81":  "pkg/store/internal/storetest/keep.go",
 	"H105": "pkg/store/internal/storetest/clone.go",
@@ -87,6 +87,9 @@ var testedInGo = map[string]string{
 	"H263": "internal/core/osd/busy_test.go",
 	"H264": "internal/core/pg/recovery_busy_test.go",
 	"H275": "internal/core/pg/slowlink_test.go",
+	"H359": "internal/core/osd/large_test.go",
+	"H360": "internal/core/mon/failure_test.go",
+	"H361": "internal/core/osd/large_test.go",
 }
 
 // TestHazards checks that test/mutants/hazards.md lists all scripts and mutants. Each hazard needs a test script

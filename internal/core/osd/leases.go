@@ -18,7 +18,7 @@ type leases struct {
 	beats *heartbeats // provides the list of peers
 	to    []leasesTo
 
-	// These fields are used only in a large cluster; see shareWithPrimaries.
+	// These fields matter only in a large cluster; see shareWithPrimaries.
 	told          map[osdmap.OSDID]toldSpace // never iterated
 	nextPrimaries time.Duration
 }

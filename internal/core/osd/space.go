@@ -16,12 +16,9 @@ type toldSpace struct {
 	at    time.Duration
 }
 
-// noteTold records that an OSD is being sent the local store's usage.
-func (l *leases) noteTold(id osdmap.OSDID) {
-	if l.scale.IsLarge {
-		l.told[id] = toldSpace{l.space.Own(0), l.now.Mono}
-	}
-}
+// noteTold records that an OSD is being sent the local store's usage. It does so in a small cluster too, which can grow
+// without its PGs peering.
+func (l *leases) noteTold(id osdmap.OSDID) { l.told[id] = toldSpace{l.space.Own(0), l.now.Mono} }
 
 // shareWithPrimaries updates the primaries whose knowledge of the local store is outdated. It also updates the one that
 // has waited longest, which makes up for small changes and lost messages at a cost that does not grow with the cluster.
