@@ -67,9 +67,13 @@ func link(tree *crush.Map, osds []osdmap.OSDID, picks int) [][]osdmap.OSDID {
 	candidates := min(candidatesPerPick*picks, len(ring)-1)
 	links := make([][]osdmap.OSDID, len(osds))
 	crowds := make(crowding, len(tree.Buckets))
-	for range picks {
+	for round := range picks {
+		wanted := 0
+		if round == picks-1 { // only now, because such picks pass a change on to OSDs further away
+			wanted = picks / 2
+		}
 		for i, p := range ring {
-			q := crowds.pick(p, twice[i+1:][:candidates], maxPickers(picks))
+			q := crowds.pick(p, twice[i+1:][:candidates], wanted, maxPickers(picks))
 			if q == nil {
 				continue
 			}
@@ -110,12 +114,16 @@ type crowding []int
 
 // pick returns the first of the candidates that lie in the least crowded buckets, or nil if none is available. That
 // spreads the neighbors over the failure domains of every level, whichever one mon_osd_reporter_subtree_level names.
-func (c crowding) pick(p *place, candidates []*place, limit int) (best *place) {
+//
+// Among equals, it prefers an OSD with fewer than the wanted number of pickers. It skips those that have reached limit.
+func (c crowding) pick(p *place, candidates []*place, wanted, limit int) (best *place) {
 	c.count(p, 1)
 	defer c.count(p, -1)
 	for _, q := range candidates {
-		isBetter := q.pickers < limit && (best == nil || c.compare(q, best) < 0)
-		if isBetter && !slices.Contains(p.picked, q) && !slices.Contains(q.picked, p) {
+		if q.pickers >= limit || slices.Contains(p.picked, q) || slices.Contains(q.picked, p) {
+			continue
+		}
+		if best == nil || cmp.Or(c.compare(q, best), min(q.pickers, wanted)-min(best.pickers, wanted)) < 0 {
 			best = q
 		}
 	}

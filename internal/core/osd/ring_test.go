@@ -75,6 +75,9 @@ func TestRingSurvivesFailureDomains(t *testing.T) {
 				picks := picksFor(size.reporters)
 				links := link(l.tree(size.osds), firstOSDs(size.osds), picks)
 				requireBounded(t, links, picks)
+				if fewest := slices.MinFunc(links, func(a, b []osdmap.OSDID) int { return len(a) - len(b) }); len(fewest) < 6 {
+					t.Errorf("an OSD has only the neighbors %v", fewest)
+				}
 				var paths [][]int
 				for id := range links {
 					paths = append(paths, l(id))
