@@ -62,7 +62,7 @@ func (v *Verdict) allowForFaults(faults []Fault) {
 	if v.Next.Text == needsAction {
 		steps := []string{"end the injected fault with " + healCommand}
 		if v.Next.Detail != "" {
-			steps = append(steps, "if that is not enough, "+v.Next.Detail)
+			steps = append(steps, "if that is not enough: "+v.Next.Detail)
 		}
 		v.Next.Detail = strings.Join(steps, "; ")
 	}

@@ -123,8 +123,12 @@ func (h healedFaults) WriteText(w *bufio.Writer) {
 	case len(h.Healed)+len(h.Removed) == 0 && h.Run == "":
 		fmt.Fprintln(w, "nothing was healed, because "+h.whyNothing())
 	}
+	var said []string // a daemon can leave several faults that had the same effect on it
 	for _, f := range h.Healed {
-		fmt.Fprintf(w, "healed: %s\n", render.Plain(f.String()))
+		if text := f.String(); !slices.Contains(said, text) {
+			said = append(said, text)
+			fmt.Fprintf(w, "healed: %s\n", render.Plain(text))
+		}
 	}
 	for _, f := range h.Removed {
 		fmt.Fprintf(w, "%s is not started, because it has been removed from the cluster\n", render.Plain(f.Side[0]))

@@ -23,7 +23,7 @@ func checkHeartbeat(v *softstate.View) *check {
 		Why: "an unresponsive OSD delays operations in its PGs; it is marked down once enough failure domains report it",
 		Next: []advice{
 			run("zeph heartbeat matrix"),
-			say("if every line involves the same OSD, check its log and disk"),
+			say("if several OSDs cannot reach the same one, check its log and disk"),
 			say("otherwise check the network between the hosts: %s", fullPackets),
 		},
 	}
