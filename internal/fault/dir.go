@@ -134,6 +134,9 @@ func (d Dir) change(edit func(*ledger) error) error {
 	if err := edit(l); err != nil {
 		return err
 	}
+	// The gates of release 0.13 ignore a list that this release has written, and a fault ends when its effect does.
+	l.endAll(func(f *Fault) bool { return f.IsGated() && slices.ContainsFunc(f.Side, d.isTooOld) },
+		"its daemons run release 0.13, and cannot read the changed list")
 	if len(l.active) > maxFaults {
 		return fmt.Errorf("%d faults at once: expected at most %d", len(l.active), maxFaults)
 	}

@@ -54,8 +54,16 @@ var presences sync.Map // maps a Dir to its *presence
 // Acknowledge shows, until this process exits, that a daemon obeys the faults in d. It writes nothing. It ignores
 // errors, because the daemon must start anyway; Ungated then lists the daemon.
 func (d Dir) Acknowledge(daemon string) {
+	d.show(obeying, daemon, 1) // first, for isTooOld
 	d.show(started, daemon, ownIncarnation)
-	d.show(obeying, daemon, 1)
+}
+
+// isTooOld reports whether a daemon is known to run, but does not understand the list.
+func (d Dir) isTooOld(daemon string) bool {
+	before, _ := d.stamp(started, daemon)
+	obeys, err := d.stamp(obeying, daemon)
+	after, _ := d.stamp(started, daemon) // it may have exited in between
+	return err == nil && obeys == 0 && before != 0 && after == before
 }
 
 // noteAwake shows that the daemon of a pause is running again.

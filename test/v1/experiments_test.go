@@ -97,34 +97,56 @@ func TestInjectedFaults(t *testing.T) {
 	begin(t)
 	old, now, state := previous.programs(t), current.programs(t), t.TempDir()
 	flags := []string{"--mons", "1", "--osds", "4", "--hosts", "4", "--no-page"}
-	faults := map[string]string{
+	gated := map[string]string{
 		"chaos cut 0 1 --for 1h":               "osd.0, osd.1 partitioned from all other daemons and clients, for ",
-		"lab osd cut 1 --from mon.a":           "osd.1 partitioned from mon.a, until it is healed",
 		"chaos delay 0 --by 7ms --from others": "osd.0 delayed by 7ms",
 		"chaos kill 2":                         "osd.2 killed",
 		"chaos pause 3 --hidden":               "osd.3 paused",
 	}
+	filtered := map[string]string{
+		"lab osd cut 1 --from mon.a":        "osd.1 partitioned from mon.a, until it is healed",
+		"chaos refuse 0 --from osd.1":       "osd.0 refusing connections to and from osd.1",
+		"lab osd cut 1 --large":             "osd.1 losing large packets",
+		"lab osd cut 0 --port cluster.data": "osd.0 blocked at cluster.data",
+	}
 	if lab.CanCut("127.0.0.1") == nil {
 		flags = append(flags, "--cuts")
-		faults["chaos refuse 0 --from osd.1"] = "osd.0 refusing connections to and from osd.1"
-		faults["lab osd cut 1 --large"] = "osd.1 losing large packets"
-		faults["lab osd cut 0 --port cluster.data"] = "osd.0 blocked at cluster.data"
 	}
 	c := startReleased(t, old, flags...)
-	for line := range faults {
-		c.run(old.zeph(), strings.Fields(line)...)
-	}
-	listed := string(run(t, c.chaos(now, state, "faults", "--reveal")))
-	for line, want := range faults {
-		if !strings.Contains(listed, want) || strings.Count(listed, "\n") != len(faults) {
-			t.Errorf("after zeph %s, expected %q among %d faults:\n%s", line, want, len(faults), listed)
+	list := func() string { return string(run(t, c.chaos(now, state, "faults", "--reveal"))) }
+	inject := func(faults map[string]string) {
+		for line := range faults {
+			c.run(old.zeph(), strings.Fields(line)...)
+		}
+		listed := list()
+		for line, want := range faults {
+			if !strings.Contains(listed, want) || strings.Count(listed, "\n") != len(faults) {
+				t.Errorf("after zeph %s, expected %q among %d faults:\n%s", line, want, len(faults), listed)
+			}
 		}
 	}
-	run(t, c.chaos(now, state, "heal"))
-	if left := run(t, c.chaos(now, state, "faults", "--reveal")); !bytes.Contains(left, []byte("no fault")) {
-		t.Errorf("after healing: %s", left)
+	healAll := func() {
+		run(t, c.chaos(now, state, "heal"))
+		if left := list(); !strings.Contains(left, "no fault") {
+			t.Errorf("after healing: %s", left)
+		}
+		c.waitHealthy(0)
 	}
-	c.waitHealthy(0)
+	inject(gated)
+	healAll()
+
+	// The release's daemons cannot read the list once it has changed, so their partitions must leave it.
+	inject(gated)
+	run(t, c.chaos(now, state, "heal", "osd.3"))
+	if left := list(); !strings.Contains(left, "osd.2 killed") || strings.Count(left, "\n") != 1 {
+		t.Errorf("after healing osd.3, expected only the kill:\n%s", left)
+	}
+	healAll()
+
+	if slices.Contains(flags, "--cuts") {
+		inject(filtered)
+		healAll()
+	}
 }
 
 // TestChaosJournals has the current zeph undo the changes in the journal of a release's chaos run, after the lab has
