@@ -25,9 +25,13 @@ type ListOptions struct {
 	AllNamespaces bool // list every namespace and set Info.Namespace; After must be empty
 	OmapBytes     bool // set Info.OmapBytes
 
-	// If not nil, SkipPG is called before each request to a PG, and the rest of that PG is left out if it returns true.
-	// Otherwise, a listing waits for a PG that is not active.
-	SkipPG func(osdmap.PGID) bool
+	Skip PGSkipper // leaves out some PGs; if nil, a listing waits for a PG that is not active
+}
+
+// PGSkipper chooses the PGs that a listing leaves out.
+type PGSkipper interface {
+	// SkipPG is called before each request to a PG. If it returns true, the rest of that PG is left out.
+	SkipPG(osdmap.PGID) bool
 }
 
 // List iterates over the objects in the pool's namespace, in hash order. It reads one page at a time, so objects that
@@ -75,7 +79,7 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 	}
 }
 
-// listPages iterates over the pool's objects one page at a time. Of the options, it uses After and SkipPG.
+// listPages iterates over the pool's objects one page at a time. Of the options, it uses After and Skip.
 func (p Pool) listPages(ctx context.Context, what *wire.List, opt *ListOptions) iter.Seq2[[]wire.Listed, error] {
 	return func(yield func([]wire.Listed, error) bool) {
 		from, err := p.cursorAfter(ctx, what.Namespace, opt.After)
@@ -84,13 +88,13 @@ func (p Pool) listPages(ctx context.Context, what *wire.List, opt *ListOptions) 
 			return
 		}
 		for more := true; more; {
-			if opt.SkipPG != nil {
+			if opt.Skip != nil {
 				_, pool, err := p.inMap(ctx, MapOptions{})
 				if err != nil {
 					yield(nil, p.wrap("list", "", err))
 					return
 				}
-				if pg := pool.PGOf(from.Hash); opt.SkipPG(pg) {
+				if pg := pool.PGOf(from.Hash); opt.Skip.SkipPG(pg) {
 					_, next := store.SpanOf(pg, pool.PGNum).Bounds()
 					from, more = wire.Cursor{Hash: next.Hash}, next.Pool == pg.Pool
 					continue

@@ -41,6 +41,11 @@ func (l *lister) objects(ctx context.Context) iter.Seq2[browse.StoredObject, err
 	}
 }
 
+// skipper makes a function a client.PGSkipper.
+type skipper func(osdmap.PGID) bool
+
+func (s skipper) SkipPG(pg osdmap.PGID) bool { return s(pg) }
+
 // resume continues the listing. It returns errSilentPG if the awaited PG takes too long, and otherwise nil.
 func (l *lister) resume(ctx context.Context, yield func(browse.StoredObject, error) bool) error {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -65,7 +70,7 @@ func (l *lister) resume(ctx context.Context, yield func(browse.StoredObject, err
 		}
 		return true
 	}
-	for info, err := range l.pool.List(ctx, client.ListOptions{After: l.after, Limit: l.limit, SkipPG: skip}) {
+	for info, err := range l.pool.List(ctx, client.ListOptions{After: l.after, Limit: l.limit, Skip: skipper(skip)}) {
 		o := storedObject(info)
 		switch {
 		case info.Name != "": // an error means that its record is corrupt, which is no reason to end the listing
