@@ -18,7 +18,7 @@
 // A Link is the dialing side's handle for its sessions with one peer. When a session closes, the link redials after 20
 // ms, and then with randomized backoff of up to 500 ms. Link.Wake skips the remaining delay. With Config.Lazy, a link
 // redials only when there is a message to send. So does a link between OSDs whose last dial was refused. An OSD also
-// paces its first dials to other OSDs; see dialQueue.
+// paces its first dials to other OSDs (see dialQueue), and backs off for up to 8 s from one that is busy.
 //
 // # Authentication
 //

@@ -135,6 +135,7 @@ func (l *Link) run() {
 		if err == nil {
 			pause.reset()
 		}
+		pause.isPeerBusy = l.isBetweenOSDs && errors.Is(err, wire.Busy)
 		if !pause.wait(l.closed, l.dialNow) || !l.prepareSession() {
 			return
 		}

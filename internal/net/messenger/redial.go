@@ -9,7 +9,14 @@ import (
 type redial struct {
 	limits  *Limits
 	longest time.Duration // upper bound of the next delay; zero means the minimum delay
+
+	isPeerBusy bool // the last attempt was rejected as busy; see busyTimes
 }
+
+// busyTimes multiplies Limits.RedialMax for an OSD whose peer replies that it is busy. An OSD says so until the monitors
+// have issued its first ticket. If hundreds share a machine, prompt redials would take all of its CPU time, and the
+// monitors would never get to those tickets.
+const busyTimes = 16
 
 // reset returns to the minimum delay. Call it after a successful attempt.
 func (r *redial) reset() { r.longest = 0 }
@@ -32,7 +39,11 @@ func (r *redial) wait(closed <-chan struct{}, now <-chan struct{}) bool {
 // jitter keeps thousands of peers that lose a daemon at the same moment from all reconnecting at once.
 func (r *redial) next(draw func(int64) int64) time.Duration {
 	shortest := r.limits.RedialMin
-	longest := max(r.longest, shortest)
-	r.longest = min(2*longest, max(r.limits.RedialMax, shortest))
+	limit := max(r.limits.RedialMax, shortest)
+	if r.isPeerBusy {
+		limit *= busyTimes
+	}
+	longest := min(max(r.longest, shortest), limit)
+	r.longest = min(2*longest, limit)
 	return shortest + time.Duration(draw(int64(longest-shortest)+1))
 }

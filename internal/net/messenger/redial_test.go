@@ -36,3 +36,20 @@ func TestRedialSpreads(t *testing.T) {
 		}
 	}
 }
+
+// The delays grow further while the peer is busy, but a peer that fails in another way is tried again promptly.
+func TestRedialSparesBusyPeer(t *testing.T) {
+	limits := DefaultLimits()
+	r := redial{limits: &limits, isPeerBusy: true}
+	longest := func(n int64) int64 { return n - 1 }
+	for range 20 {
+		r.next(longest)
+	}
+	if d := r.next(longest); d != busyTimes*limits.RedialMax {
+		t.Errorf("a busy peer is dialled after %v", d)
+	}
+	r.isPeerBusy = false
+	if d := r.next(longest); d != limits.RedialMax {
+		t.Errorf("a failed peer is dialled after %v", d)
+	}
+}
