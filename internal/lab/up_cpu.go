@@ -16,6 +16,8 @@ const (
 	cpuSampleEvery = 2 * time.Second
 	// starvedPercent is the share of their time that the daemons must spend waiting for a CPU to count as starved.
 	starvedPercent = 20
+	// slowMemory is how long the daemons' averages of commit and ping times remember a shortage of CPU time.
+	slowMemory = 20 * time.Second
 )
 
 // cpuWait measures how much of their time a lab's daemons spend waiting for a CPU.
@@ -59,7 +61,8 @@ func (c *cpuWait) sample(pids []int, passed time.Duration) {
 	c.sampledAt, c.last, c.percent = time.Now(), next, int(100*sum/max(whole, 1))
 }
 
-// cpuShortage describes the daemons' shortage of CPU time. It is empty if they have enough, or if that is unknown.
+// cpuShortage measures and describes the daemons' shortage of CPU time. It returns "" if they have enough, or if that is
+// unknown.
 func (u *startup) cpuShortage() string {
 	u.running.Lock()
 	pids := slices.Clone(u.running.pids)
@@ -67,6 +70,7 @@ func (u *startup) cpuShortage() string {
 	if !u.cpu.isStarved(pids) {
 		return ""
 	}
+	u.progress.noteStarved()
 	return fmt.Sprintf("%s are short of CPU time on this machine's %s",
 		units.CountText(len(pids), "daemon"), units.CountText(runtime.NumCPU(), "CPU"))
 }
@@ -75,6 +79,9 @@ func (u *startup) cpuShortage() string {
 // its network as slow, so those checks then give way to their cause.
 func (u *startup) explainHealth(h status.Health) string {
 	shortage := u.cpuShortage()
+	if shortage == "" && u.progress.wasStarvedWithin(slowMemory) {
+		shortage = "the daemons were short of CPU time a moment ago"
+	}
 	if shortage == "" {
 		return summaries(h)
 	}

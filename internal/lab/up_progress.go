@@ -57,6 +57,12 @@ func (p *progress) noteStarved() {
 	p.starved = time.Now()
 }
 
+func (p *progress) wasStarvedWithin(d time.Duration) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return time.Since(p.starved) < d
+}
+
 // stalledFor returns the time since the last progress, and the part of it since the daemons were last starved.
 func (p *progress) stalledFor() (all, unstarved time.Duration) {
 	p.mu.Lock()
@@ -102,10 +108,7 @@ func (u *startup) withTimeout(ctx context.Context) (context.Context, context.Can
 
 // checkStall returns an error if the startup has made no progress for too long.
 func (u *startup) checkStall() error {
-	isStarved := u.cpuShortage() != ""
-	if isStarved {
-		u.progress.noteStarved()
-	}
+	u.cpuShortage() // takes a sample
 	stalled, unstarved := u.progress.stalledFor()
 	switch {
 	case unstarved >= stallTimeout:
@@ -137,8 +140,13 @@ func (u *startup) describeWait(st *status.Status) string {
 	default:
 		return u.explainHealth(st.Health)
 	}
+	return u.withCause(text)
+}
+
+// withCause adds a shortage of CPU time to the description of a wait.
+func (u *startup) withCause(text string) string {
 	if shortage := u.cpuShortage(); shortage != "" {
-		text += "; " + shortage
+		return text + "; " + shortage
 	}
 	return text
 }
@@ -168,7 +176,7 @@ func (u *startup) pollAllReady(ctx context.Context, daemons []*Daemon) []error {
 			u.progress.advance()
 		}
 		if ready > 0 && ready < len(daemons) {
-			u.showWaiting(fmt.Sprintf("%d of %d daemons are ready", ready, len(daemons)))
+			u.showWaiting(u.withCause(fmt.Sprintf("%d of %d daemons are ready", ready, len(daemons))))
 		}
 	}
 	return errs
