@@ -78,6 +78,10 @@ func (r *run) call(e core.Call) {
 	if e.To.Entity.Kind() == wire.Mon {
 		r.searchIfDue()
 	}
+	// Once an OSD is up, its peers dial it until it has a ticket, which takes CPU time from monitors on the same machine.
+	if e.Type == wire.TypeBoot && r.w.identity != nil {
+		r.w.identity.tickets.prefetch()
+	}
 	to := r.w.locate(e.To)
 	l := r.linkTo(to, e.Class)
 	if l == nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // tickets obtains the authentication tickets that this process presents to its peers, and caches the newest one. It
-// requests a ticket only when a session is opened, so an idle process generates no traffic.
+// requests a ticket only when a session is opened or an OSD boots, so an idle process generates no traffic.
 type tickets struct {
 	id *identity
 
@@ -161,7 +161,7 @@ func (t *tickets) ask(ctx context.Context) (*wire.TicketReply, error) {
 	}
 	links := append(connected, others...)
 	if t.shouldAskAll() {
-		return askAll(ctx, links)
+		return askAll(ctx, links, t.patience())
 	}
 	err, timeout := error(core.ErrDown), t.timeout()
 	hasTimedOut, hasReply := false, false
@@ -195,11 +195,29 @@ func (t *tickets) timeout() time.Duration {
 	return ticketTimeout
 }
 
-// shouldAskAll reports whether this is a client that still needs its first ticket from monitors that may all be slow.
+// shouldAskAll reports whether this process still needs its first ticket from monitors that may all be slow.
 func (t *tickets) shouldAskAll() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.areSlow && t.got == 0 && t.id.w.cfg.Entity.Kind() != wire.OSD
+	return t.areSlow && t.got == 0
+}
+
+// patience returns how long askAll waits. An OSD has nothing else to do, and would only join the queue again.
+func (t *tickets) patience() time.Duration {
+	if t.id.w.cfg.Entity.Kind() == wire.OSD {
+		return time.Minute
+	}
+	return barrierTicketTimeout
+}
+
+// prefetch requests the first ticket in the background, if an OSD is going to need one for its peers.
+func (t *tickets) prefetch() {
+	if t.id.own != nil || t.id.Login != nil || !t.id.demand.Load().OSDs {
+		return
+	}
+	atOnce, cancel := context.WithCancel(background)
+	cancel()
+	_, _ = t.current(atOnce) // it never fails without waiting
 }
 
 const (
@@ -213,8 +231,8 @@ const (
 
 // askAll gives the monitors enough time for a slow barrier. It asks them all at once, so that one that hangs cannot
 // delay the client after the others have recovered.
-func askAll(ctx context.Context, links []*messenger.Link) (*wire.TicketReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, barrierTicketTimeout)
+func askAll(ctx context.Context, links []*messenger.Link, timeout time.Duration) (*wire.TicketReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	type result struct {
 		reply *wire.TicketReply
@@ -223,7 +241,7 @@ func askAll(ctx context.Context, links []*messenger.Link) (*wire.TicketReply, er
 	results := make(chan result, len(links))
 	for _, l := range links {
 		go func() {
-			reply, err := keepAsking(ctx, l)
+			reply, err := keepAsking(ctx, l, timeout)
 			results <- result{reply, err}
 		}()
 	}
@@ -237,9 +255,9 @@ func askAll(ctx context.Context, links []*messenger.Link) (*wire.TicketReply, er
 }
 
 // keepAsking asks one monitor until its reply is final, the link is closed or ctx is done.
-func keepAsking(ctx context.Context, l *messenger.Link) (*wire.TicketReply, error) {
+func keepAsking(ctx context.Context, l *messenger.Link, timeout time.Duration) (*wire.TicketReply, error) {
 	for {
-		reply, err := askOne(ctx, l, barrierTicketTimeout)
+		reply, err := askOne(ctx, l, timeout)
 		if isFinal(err) || l.Closed() {
 			return reply, err
 		}
