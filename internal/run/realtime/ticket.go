@@ -1,6 +1,7 @@
 package realtime
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -229,23 +230,24 @@ const (
 	ticketRetryDelay = 500 * time.Millisecond
 )
 
+type ticketResult struct {
+	reply *wire.TicketReply
+	err   error
+}
+
 // askAll gives the monitors enough time for a slow barrier. It asks them all at once, so that one that hangs cannot
 // delay the client after the others have recovered.
 func askAll(ctx context.Context, links []*messenger.Link, timeout time.Duration) (*wire.TicketReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	type result struct {
-		reply *wire.TicketReply
-		err   error
-	}
-	results := make(chan result, len(links))
+	results := make(chan ticketResult, len(links))
 	for _, l := range links {
 		go func() {
 			reply, err := keepAsking(ctx, l, timeout)
-			results <- result{reply, err}
+			results <- ticketResult{reply, err}
 		}()
 	}
-	last := result{err: core.ErrDown}
+	last := ticketResult{err: core.ErrDown}
 	for range links {
 		if last = <-results; isFinal(last.err) {
 			return last.reply, last.err
@@ -254,17 +256,32 @@ func askAll(ctx context.Context, links []*messenger.Link, timeout time.Duration)
 	return nil, fmt.Errorf("get a ticket: %w", last.err)
 }
 
-// keepAsking asks one monitor until its reply is final, the link is closed or ctx is done.
+// keepAsking asks one monitor until its reply is final, the link is closed or ctx is done. A request without a reply
+// may be lost or only late, so it is repeated, but not abandoned.
 func keepAsking(ctx context.Context, l *messenger.Link, timeout time.Duration) (*wire.TicketReply, error) {
-	for {
+	results := make(chan ticketResult)
+	ask := func() {
 		reply, err := askOne(ctx, l, timeout)
-		if isFinal(err) || l.Closed() {
-			return reply, err
-		}
 		select {
-		case <-time.After(ticketRetryDelay):
+		case results <- ticketResult{reply, err}:
 		case <-ctx.Done():
-			return nil, err
+		}
+	}
+	next := time.NewTimer(0)
+	defer next.Stop()
+	var last ticketResult
+	for {
+		select {
+		case <-next.C:
+			go ask()
+			next.Reset(slowTicketTimeout)
+		case last = <-results:
+			if isFinal(last.err) || l.Closed() {
+				return last.reply, last.err
+			}
+			next.Reset(ticketRetryDelay)
+		case <-ctx.Done():
+			return nil, cmp.Or(last.err, ctx.Err())
 		}
 	}
 }
