@@ -56,8 +56,8 @@ other attributes and other namespaces are not copied; for a backup of a pool, us
 A new file is stored without the permissions that a directory in the tree denies, so 0644 in a directory
 of 0700 becomes 0600. A download leaves those bits of an existing file in such a directory as they are.
 A directory takes no permissions from an existing object. An unchanged object without a mode does not
-become private because of a directory or the umask. So syncing down and up again changes nothing, though
-that takes the cache if the download had a stricter umask than the upload.
+become private because of a directory or a download's umask. So syncing down and up again changes
+nothing, though that takes the cache if the download had a stricter umask than the upload.
 
 An object that the cluster knows to have lost data is uploaded again, or else is an error.
 

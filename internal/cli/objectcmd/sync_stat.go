@@ -73,7 +73,11 @@ func (s *syncer) isPrivateByDefault(p *filePair, stored filestat.Stat) bool {
 	if !ours.IsPrivate() || keepsMode || widensMode {
 		return false
 	}
-	readers := 0o044 & stored.Limit() &^ s.umask // of a new download
+	readers := 0o044 & stored.Limit()
+	// A download has its object's time or a later one, so the umask says nothing about an older file.
+	if mayBeDownload := stored.Modified.Sub(p.file.modified()) < coarsestTime; mayBeDownload {
+		readers &^= s.umask
+	}
 	return s.hasDefaultMode(p) || statOfFile(p.file).Mode&readers == readers
 }
 

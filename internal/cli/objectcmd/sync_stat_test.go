@@ -131,6 +131,34 @@ func TestSyncStoresWhatTheUmaskDoesNotExplain(t *testing.T) {
 	}
 }
 
+func TestSyncStoresAChmodOfAnOriginalUnderAnyUmask(t *testing.T) {
+	p := zephtest.Start(t, 1, 1).Pool("demo")
+	const none = 0
+	for i, c := range []struct {
+		name                  string
+		umask, dir, own, want fs.FileMode
+		age                   time.Duration // of the file, when its object was written
+	}{
+		{"a chmod to what umask 077 gives", 0o077, 0o755, 0o600, 0o600, time.Hour},
+		{"a chmod to what umask 027 gives", 0o027, 0o755, 0o640, 0o640, time.Hour},
+		{"an original in a private directory", 0o077, 0o700, 0o644, none, time.Hour},
+		{"a download whose time tar has rounded down", 0o077, 0o755, 0o600, none, time.Second},
+	} {
+		prefix, dir := fmt.Sprintf("%d/", i), t.TempDir()
+		_, err := p.Put(t.Context(), prefix+"a", strings.NewReader("data"), client.PutOptions{})
+		noErrors(t, err, os.WriteFile(dir+"/a", []byte("data"), 0o600), os.Chmod(dir+"/a", c.own), os.Chmod(dir, c.dir))
+		object, err := p.State(t.Context(), prefix+"a")
+		noErrors(t, err)
+		noErrors(t, os.Chtimes(dir+"/a", time.Time{}, object.Modified.Add(-c.age)))
+		syncUnder(t, c.umask, p, prefix, dir, "", true)
+		object, err = p.State(t.Context(), prefix+"a")
+		noErrors(t, err)
+		if got := statOfObject(object).Mode; got != c.want {
+			t.Errorf("%s: the stored mode is %04o, want %04o", c.name, got, c.want)
+		}
+	}
+}
+
 func TestSyncTellsItsOwnModesFromAChmod(t *testing.T) {
 	p := zephtest.Start(t, 1, 1).Pool("demo")
 	dir, cache := t.TempDir(), filepath.Join(t.TempDir(), "test.sums")
