@@ -81,10 +81,15 @@ func rivalsOf(installed string, labs []string) []string {
 // existing returns the directories of the user's labs that have not been removed.
 func existing() ([]string, error) {
 	dirs, err := registered()
+	dirs = slices.DeleteFunc(dirs, isRemoved)
+	// Older releases unregister a lab when it stops. Without a registration, only a visible file shows that there is
+	// one, because $HOME may belong to another user.
 	if dir, unknown := DefaultDir(); unknown == nil && !slices.Contains(dirs, dir) {
-		dirs = append(dirs, dir) // older releases unregister a lab when it stops
+		if _, missing := os.Stat(filepath.Join(dir, "lab.json")); missing == nil {
+			dirs = append(dirs, dir)
+		}
 	}
-	return slices.DeleteFunc(dirs, isRemoved), err
+	return dirs, err
 }
 
 // DefaultDir returns the lab directory to use when the user does not name one.

@@ -59,3 +59,19 @@ func TestChoose(t *testing.T) {
 		t.Errorf("the registry has kept the deleted lab: %v, %v", dirs, err)
 	}
 }
+
+// A job that drops its privileges often keeps root's $HOME, which it cannot search.
+func TestChooseAssumesNoLabInAnInaccessibleHome(t *testing.T) {
+	state, installed := t.TempDir(), filepath.Join(t.TempDir(), "zeph.yaml")
+	t.Setenv("XDG_STATE_HOME", state)
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	lab := filepath.Join(state, "zeph", "lab")
+	// Unlike a mode, a loop of links also stops root.
+	err := errors.Join(os.Mkdir(filepath.Dir(lab), 0o700), os.Symlink(lab, lab), os.WriteFile(installed, nil, 0o644))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Choose(installed, true); got != installed || err != nil {
+		t.Errorf("got %q, %v; want the installed cluster", got, err)
+	}
+}
