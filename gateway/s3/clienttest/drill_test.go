@@ -74,6 +74,20 @@ func (d drill) fails(line string, texts ...string) {
 	}
 }
 
+// giveUpKeys follows the advice of zeph-s3 restore on a pool whose encryption keys are from another cluster.
+func (d drill) giveUpKeys(pool string) {
+	d.Helper()
+	cmd := d.command("restore --keep-keys none --pool " + pool)
+	cmd.Path += "-s3"
+	cmd.Args[0] = cmd.Path
+	out, err := cmd.CombinedOutput()
+	_, advice, found := strings.Cut(string(out), "to give them up: zeph ")
+	if !found {
+		d.Fatalf("zeph-s3 restore: got %v, and no advice in:\n%s", err, out)
+	}
+	d.zeph(advice)
+}
+
 func (d drill) up() *client.Client {
 	d.zeph("lab up --dir lab --auth cephx --mons 1 --osds 3 --no-pool --no-page")
 	c := must(client.Open(d.Context(), func(o *client.OpenOptions) { o.ClusterFile = filepath.Join(d.dir, "lab/zeph.yaml") }))
@@ -261,6 +275,7 @@ func TestDrill(t *testing.T) {
 	if _, err := api.ReadSecrets(ctx, must(c.Pool(ctx, "imported")), func(error) {}); err == nil {
 		t.Error("the archive alone can be decrypted, so the drill has not tested the saved keys")
 	}
+	d.giveUpKeys("imported")
 	s3, _ = d.serve(c, "s3", user)
 	check(c, s3)
 	info := must(s3.StatObject(ctx, "locked", "record", minio.StatObjectOptions{}))

@@ -100,7 +100,7 @@ func (r *restore) run(cmd *cobra.Command, pool client.Pool, _ []string) error {
 	if r.opt.Snap == "" { // a rollback leaves the keys as they were
 		if _, err := api.ReadSecrets(ctx, pool, func(error) {}); err != nil {
 			return fmt.Errorf("the encrypted objects are unreadable: %w; zeph backup carries their keys to another cluster; "+
-				"to give them up: zeph rm %s/kms", err, shell.Quote(pool.Name()))
+				"to give them up: zeph rm %s/kms --force", err, shell.Quote(pool.Name()))
 		}
 	}
 	if err := r.out.print(cmd, r, r.writeText); err != nil || r.Missing == 0 || r.opt.DropMissing {
