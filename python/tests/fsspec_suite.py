@@ -120,6 +120,51 @@ def test_a_failed_open_stores_nothing(fs):
     assert not fs.exists("fs/a")
 
 
+@pytest.mark.parametrize("write", [
+    lambda url: pandas.DataFrame({"a": [{}]}).to_parquet(url),
+    lambda url: pyarrow.parquet.write_table(pyarrow.table(FRAME), "fs/a", filesystem=fsspec.filesystem("zeph"), compression="unknown"),
+    lambda url: FRAME.to_csv(url, compression={"method": "gzip", "compresslevel": 99}),
+    lambda url: fsspec.open(url, "w", encoding="none").open(),
+])
+def test_a_library_that_fails_before_it_writes_keeps_the_object(fs, write):
+    fs.pipe("fs/a", b"old")
+    pytest.raises((LookupError, ValueError, pyarrow.ArrowException), write, "zeph://fs/a")
+    gc.collect()
+    assert fs.cat("fs/a") == b"old"
+
+
+def test_a_file_that_pandas_leaves_unclosed_is_discarded(fs):
+    """ExcelWriter does that if it fails while it saves the workbook."""
+    fs.pipe("fs/a", b"old")
+    pandas.io.common.get_handle("zeph://fs/a", "wb", is_text=False).handle.write(b"half")
+    gc.collect()
+    assert fs.cat("fs/a") == b"old"
+
+
+@pytest.mark.parametrize("mode, data", [("w", ""), ("wb", b"")])
+def test_an_unclosed_file_can_be_empty(fs, mode, data):
+    fs.pipe("fs/a", b"old")
+    fs.open("fs/a", mode).write(data)
+    assert fs.cat("fs/a") == b""
+
+
+def test_an_error_that_is_passed_to_fsspec_s_exit_keeps_the_object(fs):
+    class Output:
+        def __enter__(self):
+            self.file = fsspec.open("zeph://fs/a", "w")
+            return self.file.__enter__()
+
+        def __exit__(self, *ending):
+            return self.file.__exit__(*ending)
+
+    with Output() as file:
+        file.write("old")
+    with pytest.raises(KeyError), Output() as file:
+        file.write("half")
+        raise KeyError
+    assert fs.cat("fs/a") == b"old"
+
+
 ZIP = 'archive = fsspec.filesystem("zip", fo="zeph://fs/a", mode="w"); archive.pipe_file("member", b"new"); '
 TEXT = 'file = fsspec.open("zeph://fs/a", "w").open(); file.write("new"); '
 

@@ -125,6 +125,22 @@ class FailedBlocks(Case):
             stack.callback(self.text().close)
             self.interrupt()
 
+    def test_another_member_of_an_exit_stack_fails(self) -> None:
+        with self.leaves(b"old"), contextlib.ExitStack() as stack:
+            stack.enter_context(self.text())
+            stack.enter_context(Owner(self.interrupt))
+
+    def test_a_class_passes_the_error_on_to_an_exit_stack(self) -> None:
+        stack = contextlib.ExitStack()
+
+        class Resources(Owner):
+            def __exit__(self, *ending: Any) -> None:
+                stack.__exit__(*ending)
+
+        with self.leaves(b"old"), Resources(list):
+            stack.enter_context(self.text())
+            self.interrupt()
+
     def test_context_manager_from_a_generator(self) -> None:
         @contextlib.contextmanager
         def by_with() -> Iterator[None]:
@@ -366,6 +382,23 @@ class Unclosed(Case):
                 self.pool.remove("a") if old is None else self.pool.put("a", old)
                 self.unclosed(b"x" * size)
                 self.holds(b"x" * size)
+
+    def test_a_failed_block_of_a_wrapper_that_does_not_close_it(self) -> None:
+        with contextlib.suppress(KeyError), gzip.open(self.unclosed(), "wt") as file:
+            file.write("half")
+            raise KeyError
+        del file
+        gc.collect()
+        self.holds(b"old")
+
+    def test_an_archive_that_goes_on_after_a_failed_member(self) -> None:
+        with zipfile.ZipFile(self.unclosed(), "w") as archive:
+            archive.writestr("first", "data")
+            with contextlib.suppress(KeyError), archive.open("second", "w"):
+                raise KeyError
+        del archive
+        gc.collect()
+        self.assertEqual(b"data", zipfile.ZipFile(io.BytesIO(self.pool.get("a"))).read("first"))
 
     def test_a_wrapper_in_a_cycle_flushes_first(self) -> None:
         file: Any = io.TextIOWrapper(self.unclosed())

@@ -9,6 +9,7 @@ In doubt, the file is stored: a program that leaves a fragment has failed visibl
 """
 from __future__ import annotations
 
+import contextlib
 import dis
 import sys
 from types import FrameType
@@ -19,6 +20,7 @@ _AWAITING = {dis.opmap.get(name) for name in (
     "CACHE", "EXTENDED_ARG", "GET_AWAITABLE", "LOAD_COMMON_CONSTANT", "LOAD_CONST", "PUSH_NULL", "RESUME", "SEND",
     "YIELD_FROM", "YIELD_VALUE")}
 _INSTRUCTION = 2    # bytes
+_EXIT_STACKS = contextlib.ExitStack.__exit__.__code__, contextlib.AsyncExitStack.__aexit__.__code__
 # These packages close a half-written file from an except or finally clause, as to_excel and to_stata do.
 _CLOSE_ON_ERROR = {"pandas", "pyarrow"}
 # These pass a close on to the file below. An event loop instead runs unrelated callbacks while it shuts down.
@@ -36,9 +38,11 @@ def block_error() -> BaseException | None:
     """Returns the exception of the with block on whose behalf the caller runs, or None if that is not certain."""
     error = sys.exc_info()[1]
     callee = sys._getframe()
-    while error is not None and (frame := callee.f_back):
-        package = str(frame.f_globals.get("__name__")).partition(".")[0]
-        has_caught = error.__traceback__ is not None and error.__traceback__.tb_frame is frame
+    while frame := callee.f_back:
+        if (passed := _passed_error(frame)) is not None:
+            return passed
+        package = _package(frame)
+        has_caught = error is not None and error.__traceback__ is not None and error.__traceback__.tb_frame is frame
         if _is_unwinding(frame) or has_caught and package in _CLOSE_ON_ERROR:
             return error
         if package not in _WRAPPERS or frame.f_code.co_name == "__del__":
@@ -49,6 +53,36 @@ def block_error() -> BaseException | None:
                 break
         callee = frame
     return None
+
+
+def is_for_pandas() -> bool:
+    """Reports whether the caller runs on behalf of pandas, which leaves a file unclosed only if it has failed."""
+    frame = sys._getframe().f_back
+    while frame and (package := _package(frame)) in _WRAPPERS:
+        if package == "pandas":
+            return True
+        frame = frame.f_back
+    return False
+
+
+def _package(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__")).partition(".")[0]
+
+
+def _passed_error(frame: FrameType) -> BaseException | None:
+    """Returns the exception with which an ExitStack or fsspec's OpenFile is ending a block, if the frame is theirs.
+
+    No with statement shows it if another member of the stack has raised it, or if a class has passed it on to __exit__.
+    """
+    is_open_file = (frame.f_globals.get("__name__"), frame.f_code.co_name) == ("fsspec.core", "__exit__")
+    if not is_open_file and frame.f_code not in _EXIT_STACKS:
+        return None
+    variables = frame.f_locals
+    if "exc" in variables:  # an ExitStack since Python 3.13
+        candidates = [variables["exc"]]
+    else:
+        candidates = variables.get("args" if is_open_file else "exc_details", ())
+    return next((one for one in candidates if isinstance(one, BaseException)), None)
 
 
 def _is_unwinding(frame: FrameType) -> bool:

@@ -46,7 +46,7 @@ from zeph import _fslist as listing
 from zeph import _fslocal as local
 from zeph import _fspaths as paths
 from zeph import _green, _localfile
-from zeph._closing import block_error, is_failure
+from zeph._closing import block_error, is_failure, is_for_pandas
 from zeph._fscompress import Compressed
 from zeph._fslist import Entry
 from zeph._fsplaces import Places, Plan
@@ -282,7 +282,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         """Opens a file that behaves like one from Pool.open, except that it is also stored if it is left unclosed."""
         if "r" in mode:
             return super().open(path, mode, compression=compression, **options)
-        return self._create(path, mode, compression=compression, stores_unclosed=True, **options)
+        return self._create(path, mode, compression=compression, stores_unclosed=not is_for_pandas(), **options)
 
     def _create(self, path: str, mode: str, *, compression: str | None = None, stores_unclosed: bool = False,
                 conditions: Conditions = Conditions(), **options: Any) -> Any:
@@ -319,7 +319,7 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
         _check_options(options)
         if mode != "rb":    # only a file system that is layered over this one asks for that here
             writer = self._writer(path, mode, autocommit, Conditions())
-            writer._stores_unclosed = True
+            writer._stores_unclosed = not is_for_pandas()
             return writer
         with pool_required():
             pool, name = self._object(path)

@@ -53,6 +53,8 @@ class ObjectWriter(io.BufferedIOBase):
         self._upload: Upload | None = upload    # None after it was committed or aborted
         self._position = 0
         self._flushed_at: int | None = None     # the position of the last flush
+        self._is_used = False           # write or flush has been called
+        self._ends_in_failure = False   # the last write came from the end of a failed with block, as a gzip trailer does
         self._failure: str | None = None        # the error of a failed write
         self._ignore_close = False      # the next close comes from a wrapper's finalizer
         self._deferred = False          # close does not commit, because an fsspec transaction will
@@ -84,7 +86,8 @@ class ObjectWriter(io.BufferedIOBase):
         with self._lock:
             if self.closed:
                 raise ValueError("I/O operation on closed file")
-            ending = sys.exc_info()[1]
+            self._is_used = True
+            self._ends_in_failure = sys.exc_info()[1] is not None and is_failure(block_error())
             try:
                 self._check_intact()
                 cast(Upload, self._upload).write(view)
@@ -92,7 +95,7 @@ class ObjectWriter(io.BufferedIOBase):
                 self._failure = self._failure or str(error) or type(error).__name__
                 self._discard()
                 # A wrapper flushes before it closes, and an error from that would hide the one that ended its block.
-                if not (isinstance(error, Exception) and is_failure(ending) and block_error()):
+                if not (isinstance(error, Exception) and self._ends_in_failure):
                     with self._context():   # entered only on errors, because it would slow down short writes
                         raise
             self._position += len(view)
@@ -100,7 +103,7 @@ class ObjectWriter(io.BufferedIOBase):
 
     def flush(self) -> None:
         super().flush()
-        self._flushed_at = self._position
+        self._flushed_at, self._is_used = self._position, True
 
     def close(self) -> None:
         """Commits the object. It raises the same errors as Pool.put, and the file is closed either way.
@@ -194,9 +197,13 @@ class ObjectWriter(io.BufferedIOBase):
         else:   # only the collector of cycles clears weak references first, and wrappers in the cycle have yet to flush
             finalizers.after_collection(self._settle)
 
+    def _may_store_unclosed(self) -> bool:
+        """An unused file does not count, because pyarrow and fsspec drop one if they then reject their arguments."""
+        return self._stores_unclosed and not self._deferred and self._is_used and not self._ends_in_failure
+
     def _settle(self) -> None:
         """Stores or discards a file that nothing refers to."""
-        if self._stores_unclosed and not self._deferred and not self.closed:
+        if self._may_store_unclosed() and not self.closed:
             self._commit_late()
         if self._upload:
             _log_lost(self.name, f"{_NEVER_CLOSED}, and the object was opened again" if self._is_superseded else _NEVER_CLOSED)
@@ -205,7 +212,7 @@ class ObjectWriter(io.BufferedIOBase):
     def _settle_at_exit(self, has_failed: bool) -> None:
         """Stores a file that is still open if it looks complete, like a zip archive after its close."""
         is_flushed = self._flushed_at == self._position
-        if self._stores_unclosed and not self._deferred and is_flushed and not has_failed:
+        if self._may_store_unclosed() and is_flushed and not has_failed:
             _flush_wrappers(self)
             with self._lock:
                 self._commit_late()
