@@ -812,6 +812,14 @@ def test_a_recursive_call_lists_once(fs, tmp_path, requests, source):
     assert not fs.exists("fs/t")
 
 
+@pytest.mark.parametrize("cache", ["simplecache", "filecache"])
+def test_a_recursive_get_through_a_cache(fs, tmp_path, cache):
+    fs.pipe({"fs/d/a": b"a", "fs/d/e/b": b"b"})
+    cached = fsspec.filesystem(cache, fs=fs, cache_storage=str(tmp_path / "cache"))
+    cached.get("fs/d", str(tmp_path / "d"), recursive=True)
+    assert [(tmp_path / "d" / name).read_bytes() for name in ("a", "e/b")] == [b"a", b"b"]
+
+
 def test_a_missing_file_costs_no_scan(fs, tmp_path, requests):
     fs.pipe("fs/d/a", b"a")
     requests.clear()

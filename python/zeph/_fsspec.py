@@ -2,9 +2,9 @@
 
 - Pools are the top-level directories, but fsspec cannot create or remove them.
 - A directory exists only while it contains objects. Listing one, or looking up a path that is not an object, may scan
-  the whole namespace. Calls for a single file, such as open, cat_file, get_file and rm without recursive, never scan,
-  so they raise FileNotFoundError for a directory. For a missing pool they raise zeph.Failed, and so does any call
-  for a path in a pool that has been renamed or removed since this file system used it.
+  the whole namespace. Calls for a single file, such as open, cat_file, get_file without a callback and rm without
+  recursive, never scan, so they raise FileNotFoundError for a directory. For a missing pool they raise zeph.Failed, and
+  so does any call for a path in a pool that has been renamed or removed since this file system used it.
 - The path a//b means a/b. Listings omit objects that other clients have stored under names such as /a, a//b and ../a.
 - A file cannot be written below a file, or in the place of a directory. The second check knows the directories that
   this process has written to, and those among the first 10,000 objects at its first write. If it misses one, find on
@@ -395,11 +395,19 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
     @pool_required()
     def get_file(self, rpath: str, lpath: Any = None, callback: Any = None, outfile: Any = None, **options: Any) -> None:
         """The inherited method would empty the local file before the download has succeeded, and scan for a missing one."""
-        callback = callback or NoOpCallback()
         if outfile is not None or not isinstance(lpath, (str, os.PathLike)):
             with self.open(rpath, "rb", **options) as source:
-                _download(source, lpath if outfile is None else outfile, self.blocksize, callback)
+                _download(source, lpath if outfile is None else outfile, self.blocksize, callback or NoOpCallback())
             return
+        try:
+            self._save(rpath, lpath, callback or NoOpCallback(), options)
+        except (NotFound, IsADirectoryError):
+            # A get, such as a cache's, also names directories. It passes a callback, so other callers are spared the scan.
+            if callback is None or not self.isdir(rpath):
+                raise
+            os.makedirs(lpath, exist_ok=True)
+
+    def _save(self, rpath: str, lpath: Any, callback: Any, options: dict[str, Any]) -> None:
         with self.open(rpath, "rb", **options) as source:
             if isinstance(source, ObjectReader):
                 xattrs = source._stream.xattrs
@@ -521,13 +529,10 @@ class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
         def get_file(source: str, target: str, callback: Any = None, **options: Any) -> None:
             targets.claim(target)
-            try:
-                if not self._is_listed_directory(source):
-                    return self.get_file(source, target, callback, **options)
-            except (NotFound, IsADirectoryError):
-                if not self.isdir(source):
-                    raise
-            os.makedirs(target, exist_ok=True)
+            if self._is_listed_directory(source):
+                os.makedirs(target, exist_ok=True)
+            else:
+                self.get_file(source, target, callback or NoOpCallback(), **options)
 
         fetched = batch.outcomes_by_batch((job(source) for source, _ in pairs), has_effects=False)
         batch.transfer(pairs, local.save_all((target for _, target in pairs), fetched, targets), get_file, callback, options)
