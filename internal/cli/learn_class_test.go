@@ -105,6 +105,33 @@ func TestLearnGradeMachineErrors(t *testing.T) {
 		c.write("cy/osd.yaml", "lab: 8\nrun: ./osd\nbuild: echo >"+temp+".out")
 		rows, _ := c.grade(1, "--lab 8 --single cy")
 		c.expect(rows["cy"].Reason, "needs /tmp")
+		c.write("cy/osd.yaml", "lab: 8\nrun: sh osd.sh")
+		c.write("cy/osd.sh", "echo >"+temp+".out")
+		rows, _ = c.grade(1, "--lab 8 --single cy")
+		c.expect(rows["cy"].Reason, "needs /tmp")
+	}
+	c.write("course/activate", "echo loaded >&2; exit 1")
+	c.write("course/helpers.py", "raise SystemExit('loaded')")
+	t.Setenv("PYTHONPATH", here+"/course")
+	c.write("policy/lab.yaml", "{name: repair, title: Repair, policy: true, claims: [{measure: policy_actions, at_most: 1}]}")
+	c.write("policy/scenario.yaml", "{cluster: {mons: 1, osds: 3, pg_num: 1}, seconds: 1}")
+	c.write("policy/task.md", "Do nothing.")
+	c.write("policy/starter/policy.txt", "sh starter.sh")
+	for _, kind := range []struct{ lab, file, command string }{
+		{"4", "command.txt", "sh run.sh"},
+		{"4", "command.txt", filepath.Base(python) + " run.py"},
+		{"8", "osd.yaml", "lab: 8\nrun: sh run.sh"},
+		{"policy", "policy.txt", filepath.Base(python) + " run.py"},
+	} {
+		_ = os.RemoveAll("eve")
+		c.learn(0, "start", kind.lab, "eve")
+		c.write("eve/"+kind.file, kind.command)
+		c.write("eve/run.sh", ". "+here+"/course/activate")
+		c.write("eve/run.py", "import helpers")
+		rows, _ := c.grade(1, "--single eve --lab "+kind.lab)
+		c.expect(rows["eve"].Reason, here+"/course/", "--allow-read")
+		rows, _ = c.grade(0, "--single eve --allow-read course --lab "+kind.lab)
+		c.expect(rows["eve"].Reason, "loaded")
 	}
 	c.write("tools/ruby", "#!/bin/sh\nexec cat "+here+"/gems/version")
 	c.write("gems/version", "1")

@@ -53,6 +53,9 @@ func (j *grading) measure(d *definition, s *scenario.Scenario) (reports []*sim.R
 		switch outcome := r.Outcome(); {
 		case outcome == nil: // the cluster did not start, which the guarantees report
 		case outcome.Failure != "":
+			if err := p.withheld(strings.Join(outcome.Output, "\n")); err != nil {
+				return err
+			}
 			return p.problemf("%s", strings.Join(append([]string{outcome.Failure}, outcome.Output...), "\n    "))
 		default:
 			actions[i] = outcome.Values[policyproc.Actions]

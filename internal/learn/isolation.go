@@ -192,6 +192,8 @@ var (
 	// sharedTemp matches a file directly in a shared temporary directory, or the semaphores that Python keeps there.
 	sharedTemp = regexp.MustCompile(`(?m)[ '"](/tmp|/var/tmp|/dev/shm)/[\w.-]+([ '":]|$)|SemLock`)
 	forbidden  = regexp.MustCompile(`(?i)permission denied|operation not permitted`)
+	// missingModule matches Python's error for an import, and captures the top-level package.
+	missingModule = regexp.MustCompile(`No module named '(\w+)`)
 )
 
 // blame returns the error for a program that has failed, given the text for the student and the program's standard
@@ -206,17 +208,50 @@ func (p *program) blame(text, stderr string) error {
 		return fmt.Errorf("the build needs the network, which answers cannot use. Add its dependencies to the answer, "+
 			"as go mod vendor does, or read the answer and grade it with --no-sandbox. %s", lastLines(stderr, 2))
 	}
+	if err := p.withheld(stderr); err != nil {
+		return err
+	}
+	if forbidden.MatchString(stderr) {
+		text += "\n    While it is graded, a program can use only its own directory, $HOME and $TMPDIR."
+	}
+	return p.problemf("%s", text)
+}
+
+// withheld returns an error if the standard error of a failed program shows that the sandbox has denied it a file. The
+// answer may be right, so it must not get 0 points.
+func (p *program) withheld(stderr string) error {
+	box := p.answer.box
+	if box == nil {
+		return nil
+	}
 	if match := unreadableTool.FindStringSubmatch(stderr); match != nil {
 		if _, err := exec.LookPath(match[1]); err == nil {
 			return fmt.Errorf("%s does not start in the sandbox. %s", match[1], allowAdvice)
 		}
 	}
-	if forbidden.MatchString(stderr) {
-		if sharedTemp.MatchString(stderr) {
-			return fmt.Errorf("the program needs /tmp or /dev/shm, which answers cannot use. Change it to use $TMPDIR, "+
-				"or read the answer and grade it with --no-sandbox. %s", lastLines(stderr, 2))
-		}
-		text += "\n    While it is graded, a program can use only its own directory, $HOME and $TMPDIR."
+	if forbidden.MatchString(stderr) && sharedTemp.MatchString(stderr) {
+		return fmt.Errorf("the program needs /tmp or /dev/shm, which answers cannot use. Change it to use $TMPDIR, "+
+			"or read the answer and grade it with --no-sandbox. %s", lastLines(stderr, 2))
 	}
-	return p.problemf("%s", text)
+	paths := wantedPaths(stderr)
+	if i := slices.IndexFunc(paths, box.Withholds); i >= 0 {
+		return fmt.Errorf("the program needs %q, which answers cannot read. If that belongs to a language or a library, "+
+			"name its directory with --allow-read. Otherwise, read the answer", paths[i])
+	}
+	return nil
+}
+
+// wantedPaths returns the paths that a failed program may have been unable to read, given its standard error.
+func wantedPaths(stderr string) (paths []string) {
+	for line := range strings.Lines(lastLines(stderr, 50)) {
+		if forbidden.MatchString(line) {
+			paths = append(paths, strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\n'\":,()", r) })...)
+		}
+	}
+	if match := missingModule.FindStringSubmatch(stderr); match != nil { // Python skips a directory that it cannot list
+		for _, dir := range filepath.SplitList(os.Getenv("PYTHONPATH")) {
+			paths = append(paths, filepath.Join(dir, match[1]), filepath.Join(dir, match[1]+".py"))
+		}
+	}
+	return paths
 }

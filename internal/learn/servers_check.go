@@ -30,6 +30,11 @@ func checkServers(j *grading) error {
 		runs, passed = runs+g.Runs, passed+g.Passed
 		failures = append(failures, g.Failed...)
 	}
+	for _, r := range failures {
+		if err := p.withheld(strings.Join(r.Failure.Output, "\n")); err != nil {
+			return err
+		}
+	}
 	// While a step of the task is unfinished, the examples come from its group, because the others need later steps too.
 	failed := byKind(failures)
 	examples := byKind(failures)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 )
@@ -85,6 +86,12 @@ func (b *Box) Command(ctx context.Context, words ...string) *exec.Cmd {
 	cmd.ExtraFiles = b.inherited()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd
+}
+
+// Withholds reports whether a path is absolute and exists, but the box's programs cannot read it.
+func (b *Box) Withholds(path string) bool {
+	holds := func(tree string) bool { return contains(tree, path) }
+	return filepath.IsAbs(path) && exists(path) && !holds(b.dir) && !slices.ContainsFunc(b.sandbox.readable, holds)
 }
 
 // TriedNetwork reports whether a program is known to have tried to connect or send to an address.

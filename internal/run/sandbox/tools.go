@@ -13,9 +13,10 @@ import (
 // Languages lists the commands that are followed to their installations, if they are links.
 var Languages = strings.Fields("python python3 pypy3 go node deno ruby perl java javac cc c++ gcc g++ clang rustc cargo ghc ocaml julia")
 
-// keptVariables are the variables of the user's environment that select a locale, or a version of a language.
+// keptVariables are the variables of the user's environment that select a locale, a version of a language, or its
+// libraries. They make nothing readable.
 var keptVariables = strings.Fields(`LANG LC_ALL LC_CTYPE TZ GOROOT JAVA_HOME PYENV_VERSION RBENV_VERSION RUSTUP_TOOLCHAIN
-	CONDA_PREFIX VIRTUAL_ENV LD_LIBRARY_PATH DEVELOPER_DIR SDKROOT`)
+	CONDA_PREFIX VIRTUAL_ENV LD_LIBRARY_PATH PYTHONPATH NODE_PATH DEVELOPER_DIR SDKROOT`)
 
 // installationMarks identify a directory that holds nothing but software: that of conda, of pyenv or rbenv, of Go, of a
 // JDK, or of Homebrew.
