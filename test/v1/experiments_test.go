@@ -99,12 +99,12 @@ func TestInjectedFaults(t *testing.T) {
 	flags := []string{"--mons", "1", "--osds", "4", "--hosts", "4", "--no-page"}
 	gated := map[string]string{
 		"chaos cut 0 1 --for 1h":               "osd.0, osd.1 partitioned from all other daemons and clients, for ",
+		"lab osd cut 1 --from mon.a":           "osd.1 partitioned from mon.a, until it is healed",
 		"chaos delay 0 --by 7ms --from others": "osd.0 delayed by 7ms",
 		"chaos kill 2":                         "osd.2 killed",
 		"chaos pause 3 --hidden":               "osd.3 paused",
 	}
 	filtered := map[string]string{
-		"lab osd cut 1 --from mon.a":        "osd.1 partitioned from mon.a, until it is healed",
 		"chaos refuse 0 --from osd.1":       "osd.0 refusing connections to and from osd.1",
 		"lab osd cut 1 --large":             "osd.1 losing large packets",
 		"lab osd cut 0 --port cluster.data": "osd.0 blocked at cluster.data",
