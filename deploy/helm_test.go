@@ -143,6 +143,8 @@ func TestChartRejectsBadValues(t *testing.T) {
 		"s3.buckets={10.0.0.1}":                         "IP address",
 		"backup.restoring=true":                         "needs backup.enabled",
 		"backup.keep=0":                                 "keep",
+		"backup.args={--keep=3}":                        "set backup.keep",
+		"backup.args={--keep}":                          "set backup.keep",
 		"backup.activeDeadlineSeconds=0":                "activeDeadlineSeconds",
 		"backup.schedule=nightly":                       "schedule",
 		"osds=5":                                        "osds",

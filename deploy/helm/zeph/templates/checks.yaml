@@ -55,3 +55,8 @@
 {{- if and $backup.restoring (not $backup.enabled) }}
 {{- fail "backup.restoring needs backup.enabled, which mounts the volume with the backups" }}
 {{- end }}
+{{- range $backup.args }}
+{{- if regexMatch "^--?keep(=|$)" (toString .) }}
+{{- fail "backup.args cannot have --keep, because the chart passes that flag; set backup.keep instead" }}
+{{- end }}
+{{- end }}
