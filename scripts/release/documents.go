@@ -3,9 +3,12 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -72,6 +75,9 @@ func (r *release) documents(modules []debug.Module) ([]file, error) {
 	return all, nil
 }
 
+// noticeName matches files such as License and COPYING.txt, and those in a directory named licenses.
+var noticeName = regexp.MustCompile(`(?i)^(licen[cs]e([^s].*)?|licen[cs]es/.*|copying.*|notice.*)$`)
+
 // notices returns the license texts of all modules linked into the binaries. The licenses require that they be
 // distributed with every copy of the binaries.
 func (r *release) notices(modules []debug.Module) ([]byte, error) {
@@ -86,20 +92,20 @@ func (r *release) notices(modules []debug.Module) ([]byte, error) {
 			return nil, err
 		}
 		dir := strings.TrimSpace(string(out))
-		var files []string
-		for _, pattern := range []string{"LICEN[CS]E*", "COPYING*", "NOTICE*"} {
-			found, _ := filepath.Glob(filepath.Join(dir, pattern)) // fails only for an invalid pattern
-			files = append(files, found...)
-		}
+		top, _ := fs.Glob(os.DirFS(dir), "*") // fails only for an invalid pattern
+		below, _ := fs.Glob(os.DirFS(dir), "*/*")
+		files := slices.DeleteFunc(append(top, below...), func(name string) bool {
+			return !noticeName.MatchString(name) || filepath.Ext(name) == ".go"
+		})
 		if len(files) == 0 {
-			return nil, fmt.Errorf("module %s: no licence in %s", m.Path, dir)
+			return nil, fmt.Errorf("module %s: no license in %s", m.Path, dir)
 		}
-		for _, path := range files {
-			text, err := os.ReadFile(path)
+		for _, name := range files {
+			text, err := os.ReadFile(filepath.Join(dir, name))
 			if err != nil {
 				return nil, err
 			}
-			fmt.Fprintf(&all, "==== %s %s: %s\n\n%s\n", m.Path, m.Version, filepath.Base(path), text)
+			fmt.Fprintf(&all, "==== %s %s: %s\n\n%s\n", m.Path, m.Version, name, text)
 		}
 	}
 	return all.Bytes(), nil

@@ -122,6 +122,28 @@ func TestCourse(t *testing.T) {
 
 // TestManPage checks that a man page lists all commands with their flags, and that no text is misinterpreted as a roff
 // request.
+func TestEveryModuleHasALicense(t *testing.T) {
+	const format = "{{with .Module}}{{if not .Main}}{{.Path}}@{{.Version}}{{end}}{{end}}"
+	out, err := command(t.Context(), []string{"GOOS=linux"}, "go", "list", "-deps", "-f", format, "zeph/cmd/zeph")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var modules []debug.Module
+	for _, name := range slices.Compact(slices.Sorted(strings.FieldsSeq(string(out)))) {
+		path, version, _ := strings.Cut(name, "@")
+		modules = append(modules, debug.Module{Path: path, Version: version})
+	}
+	text, err := (&release{ctx: t.Context()}).notices(modules)
+	if err != nil || len(modules) == 0 {
+		t.Fatalf("the notices of %d modules: %v", len(modules), err)
+	}
+	for _, m := range modules {
+		if !bytes.Contains(text, []byte("==== "+m.Path+" ")) {
+			t.Errorf("the notices lack %s", m.Path)
+		}
+	}
+}
+
 func TestManPage(t *testing.T) {
 	t.Parallel()
 	root := &cobra.Command{Use: "zeph", Short: "A store"}
