@@ -3,9 +3,8 @@
 . "$TESTDATA/containers.sh"
 . "$TESTDATA/stranger.sh"
 ln -s "$ZEPH_TEST_COMPOSE" "$PLUGIN"
-mkdir -p /srv/owner/compose/deploy
-cp Dockerfile docker-compose.yml /srv/owner/compose
-cp -r deploy/data /srv/owner/compose/deploy
+mkdir -p /srv/owner/compose
+cp -r --parents Dockerfile docker-compose.yml deploy/data scripts/up.sh /srv/owner/compose
 go build -buildvcs=false -o "$WALK/demo" ./scripts/demo
 installed
 cd /srv/owner
