@@ -33,6 +33,9 @@ func TestExtra(t *testing.T) {
 	}
 	for env, want := range map[string]string{"": "scale: 0", "ZEPH_EXTRA=2\n": "scale: 2"} {
 		dir := t.TempDir()
+		if err := os.MkdirAll(filepath.Join(dir, "deploy/prometheus"), 0o755); err != nil { // Compose 1.29 checks build contexts
+			t.Fatal(err)
+		}
 		for name, text := range map[string]string{"docker-compose.yml": string(text), ".env": env} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 				t.Fatal(err)
