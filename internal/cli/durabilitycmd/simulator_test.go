@@ -66,7 +66,7 @@ steps:
 			if !r.OK || r.Measured.Recovery == nil {
 				t.Fatalf("the simulated cluster did not recover: %+v", r.Violations)
 			}
-			perDisk := c.objects * c.objectSize * c.size / c.k / (c.hosts * c.osds)
+			perDisk := r.Measured.RecoveredBytes // with few PGs, the lost OSD's share can be far from the mean
 			p := pools(t, fmt.Sprintf("--topology hosts=%d,osds=%d --pool %s --pg-num %d --disk %s --nic %s --object-size %d --disk-size %d --fill 100%%",
 				c.hosts, c.osds, pool, c.pgs, c.disk, c.nic, c.objectSize, perDisk), flags...)[0]
 			simulated := r.Measured.Recovery.Seconds()
