@@ -51,7 +51,9 @@ class Case(unittest.TestCase):
         self.addCleanup(logging.getLogger("zeph").removeHandler, quiet)
 
     def raw(self) -> Any:
-        return self.pool.open("a", "wb")
+        file: Any = self.pool.open("a", "wb")
+        file._patience = 60     # a finalizer would wait only for the pool's short timeout
+        return file
 
     def text(self) -> io.TextIOWrapper:
         """Returns a standard wrapper to which "new" has been written."""
