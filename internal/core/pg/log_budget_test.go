@@ -82,15 +82,22 @@ func TestLongActivationWaitsForTheDisk(t *testing.T) {
 	w.wantOutput("compare", "3 equal copies: 1 objects")
 }
 
-// TestBudgetSparesUnauditedReplica lets an OSD return whose replica release 0.7 has stored, and which has the last copies
-// of two objects. A backfill would delete them.
+// TestBudgetSparesUnauditedReplica lets an OSD return that has the last copies of two objects, which a backfill would
+// delete. Release 0.7 has stored either its replica, or the other two.
 func TestBudgetSparesUnauditedReplica(t *testing.T) {
 	t.Parallel()
-	w := scheduledWorld(t, "log=2 degraded=100 dups=50")
-	w.doAll("load c1 2", "probes c1 4", "wait 2s", "stop 2", "map goodbye 2", "disk 0 empties", "disk 1 empties")
-	w.doAll("keys c1 a 1", "probes c1 40", "stored07 2 arm64", "start 2", "hold 2>0 pg notify", "map up 2")
-	w.doAll("budget 0,1 9000", "release 2>0 pg notify", "wait 2s", "until clean")
-	w.wantOutput("compare", "3 equal copies: 3 objects")
+	for _, start := range [][]string{
+		{"stored07 2 arm64", "start 2", "hold 2>0 pg notify", "map up 2"},
+		{"stop 0", "stop 1", "map goodbye 0, goodbye 1", "stored07 0 arm64", "stored07 1 arm64",
+			"start 0", "start 1", "start 2", "hold 2>0 pg notify", "map up 0, up 1, up 2"},
+	} {
+		w := scheduledWorld(t, "log=2 degraded=100 dups=50")
+		w.doAll("load c1 2", "probes c1 4", "wait 2s", "stop 2", "map goodbye 2", "disk 0 empties", "disk 1 empties")
+		w.doAll("keys c1 a 1", "probes c1 40")
+		w.doAll(start...)
+		w.doAll("budget 0,1 9000", "release 2>0 pg notify", "wait 2s", "until clean")
+		w.wantOutput("compare", "3 equal copies: 3 objects")
+	}
 }
 
 // TestBudgetYieldsToMinSize lets an OSD return that is far behind, to a PG that cannot serve without it.
