@@ -13,9 +13,10 @@ import (
 // that the machine's speed does not decide what is a double tap.
 const ownTapClock = `(now => {
 	addEventListener('click', tap => { tap.timeStamp }, { capture: true }) // dates the taps in their order
-	return Object.defineProperty(MouseEvent.prototype, 'timeStamp', {
+	Object.defineProperty(MouseEvent.prototype, 'timeStamp', {
 		get() { return this.dated ??= now += window.isQuick ? 100 : 1000 },
 	})
+	return true
 })(0)`
 
 // twice repeats an input at once, but not before the first one has had the effect that a JavaScript expression describes.
