@@ -48,8 +48,8 @@ func TestExtra(t *testing.T) {
 	}
 }
 
-// maxImage is the size limit for an image, in bytes. It catches a large library or file that is linked in by accident.
-const maxImage = 55e6
+// maxImage is the size limit for an image, in bytes.
+const maxImage = 52e6
 
 // TestProfiles checks that optional services start only when their compose profile is enabled, that they publish
 // ports only on loopback, and that Prometheus is configured to scrape "zeph serve".
