@@ -34,7 +34,7 @@ func (ck *monChecker) checkCommands() {
 		askers, ck.nextReply = s.Answered(ck.nextReply)
 		for _, a := range askers {
 			if first, before := ck.done[a]; before && a.GID != 0 {
-				ck.wrongData("a command is carried out twice (I5)", fmt.Sprintf("request %d of incarnation %v, by versions %d and %d", a.Request, a.GID, first, s.Version()))
+				ck.wrongData("a command is executed twice (I5)", fmt.Sprintf("request %d of incarnation %v, by versions %d and %d", a.Request, a.GID, first, s.Version()))
 			}
 			ck.done[a] = s.Version()
 		}
